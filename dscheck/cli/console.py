@@ -10,7 +10,7 @@ import click
 
 from dscheck.base.diagnostics import UserError
 from dscheck.host.terminal import is_closed_pipe, supports_colour
-from dscheck.report.text.columns import IN_ASCII
+from dscheck.report.text.columns import IN_ASCII, printable
 from dscheck.report.text.style import Role, Style, plain
 
 _COLOURS: dict[Role, dict[str, object]] = {
@@ -115,9 +115,14 @@ def print_error(message: str, *, help: str = "") -> None:  # noqa: A002
         help: the suggested remedy.
     """
     style = style_for(sys.stderr)
-    write_stderr(style("bad", "error") + f": {message}")
+    write_stderr(style("bad", "error") + f": {_printable_lines(message)}")
     if help:
-        write_stderr(f"   = {style('note', 'help')}: {help}")
+        write_stderr(f"   = {style('note', 'help')}: {_printable_lines(help)}")
+
+
+def _printable_lines(text: str) -> str:
+    """Show control characters as symbols, since an error may quote a file that somebody else has written."""
+    return "\n".join(map(printable, text.split("\n")))
 
 
 def print_internal_error(error: Exception) -> None:

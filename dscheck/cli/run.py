@@ -60,7 +60,9 @@ _RENDERERS: dict[str, Callable[[RunReport], str]] = {
     metavar="N",
     help="Seed of the first run's faults. Each further run adds 1.",
 )
-@timeout_option("Abandon the unfinished runs after S seconds. The result is then unknown.")
+@timeout_option(
+    "Stop after S seconds, and verify the logs of the unfinished runs. The result is unknown unless one fails."
+)
 @click.option(
     "--jobs",
     type=_POSITIVE,

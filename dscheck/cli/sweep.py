@@ -102,8 +102,8 @@ def sweep(
     evaluates the queries of a timing block. A row stops after ten seconds, unless --timeout is given.
 
     If FILE is a run file (.toml), each row runs the real program under one kind of fault, as `dscheck run` does. --set
-    and --vary take the keys of that file, as in --vary faults.kinds=pause,kill. A row has no time limit, unless
-    --timeout is given.
+    and --vary take the keys of that file, as in --vary faults.kinds=pause,kill. --timeout applies to each row, and not
+    to the whole sweep. Without it, such a row has no time limit.
 
     \b
     Exit codes: 0 every cell that could run is decided, even if it is violated,

@@ -165,7 +165,13 @@ class ControlRun:
 
 @record
 class Finished:
-    """The last message of a worker, which has ended all its processes."""
+    """The last message of a worker, which has ended all its processes.
+
+    Attributes:
+        event_interval: see `RunResult`.
+        violated_at_timeout: None unless `--timeout` has ended the run without an outcome. Then it has the rules that
+            the unfinished log violates, although later lines could repair that.
+    """
 
     verdict: RunVerdict
     faults: tuple[InjectedFault, ...] = ()
@@ -173,3 +179,5 @@ class Finished:
     control_run: ControlRun | None = None
     skipped_seconds: float = 0.0
     time_note: str = ""
+    event_interval: float | None = None
+    violated_at_timeout: tuple[str, ...] | None = None

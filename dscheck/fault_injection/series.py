@@ -36,7 +36,8 @@ from dscheck.traces.run_results import AbandonedRun, RunOutcome, RunReport, RunR
 from dscheck.version import VERSION
 
 _STATUS_SECONDS = 0.5
-_CONFIRMING_SECONDS = 10  # A run whose violation is known already may exceed `--timeout` by this much, to report it.
+_LAST_CHECK_SECONDS = 5  # A run may exceed `--timeout` by this much, to verify its unfinished log.
+_CONFIRMING_SECONDS = 10  # likewise, to report a violation that is known already
 _CONTROL_FOLDER = ".control"  # No process can have this name.
 _SCRIPT_NAME = "run.faults.toml"
 _WORKER_MODULES = ("dscheck.fault_injection.worker.main", "dscheck.fault_injection.network.node_networks")
@@ -196,13 +197,10 @@ class Series:
             if worker.failure and not self._has_failed():  # Nothing has excused it.
                 self._finish(worker, worker.failure)
                 continue
-            worker.join()
-            del self.workers[0]
-            log = worker.folder / LOG_NAME
-            if is_decided or self.options.is_trial or self._has_failed() or not log.exists():
-                self._discard(worker.folder)
-            else:
-                self._abandoned.append(AbandonedRun(str(log), worker.status))
+            self._set_aside(worker)
+        if is_decided or self.options.is_trial or self._has_failed():
+            while self._abandoned:
+                self._discard(Path(self._abandoned.pop().log).parent)
         if self._owns_servers:
             self._servers.close()
         if self.options.keep is None:
@@ -229,8 +227,13 @@ class Series:
         """Whether all runs have ended, one has failed, or the time is up."""
         if self._has_failed() or len(self.finished) == self.options.runs:
             return True
-        extension = _CONFIRMING_SECONDS if any(worker.is_doomed for worker in self.workers) else 0
-        return time.monotonic() >= self.deadline + extension
+        return time.monotonic() >= max(map(self._deadline_of, self.workers), default=self.deadline)
+
+    def _deadline_of(self, worker: _Worker) -> float:
+        """Return when a run is abandoned. One that writes a `trace` has no log to verify after `--timeout`."""
+        if worker.is_doomed:
+            return self.deadline + _CONFIRMING_SECONDS
+        return self.deadline + (0 if self.config.trace else _LAST_CHECK_SECONDS)
 
     @property
     def has_unstarted_run(self) -> bool:
@@ -268,6 +271,8 @@ class Series:
                 self._verify(worker, message)
             elif message.control_run:
                 worker.start_control_run(message, message.control_run)
+            elif message.violated_at_timeout is not None and not worker.failure:
+                self._set_aside(worker, message.violated_at_timeout)
             else:
                 return self._finish(worker, worker.result_of(message))
         return None
@@ -280,12 +285,21 @@ class Series:
     def _verify(self, worker: _Worker, request: VerifyRequest) -> None:
         seconds = None
         if self.options.timeout:
-            seconds = max(
-                self.deadline - time.monotonic(), _CONFIRMING_SECONDS if worker.is_doomed else _STATUS_SECONDS
-            )
+            least = _CONFIRMING_SECONDS if worker.is_doomed else _STATUS_SECONDS
+            seconds = max(self._deadline_of(worker) - time.monotonic(), least)
         verification = self._verifier.answer(self.config, worker.folder_of_log, request, seconds)
         worker.is_doomed |= any(violation.is_irreparable for violation in verification.violations)
         worker.child.send(verification)
+
+    def _set_aside(self, worker: _Worker, violated_rules: tuple[str, ...] = ()) -> None:
+        """End a run without an outcome, and keep its log for the report."""
+        worker.join()
+        self.workers.remove(worker)
+        log = worker.folder / LOG_NAME
+        if log.exists():
+            self._abandoned.append(AbandonedRun(str(log), worker.status, violated_rules))
+        else:
+            self._discard(worker.folder)
 
     def _finish(self, worker: _Worker, message: Finished) -> RunResult:
         worker.join()
@@ -296,7 +310,7 @@ class Series:
         run = RunResult(
             worker.number, worker.seed, message.verdict, message.faults, log, trace, seconds, message.workload
         )
-        run = replace(run, script=script_of(message.faults, self.config.nodes))
+        run = replace(run, script=script_of(message.faults, self.config.nodes), event_interval=message.event_interval)
         if log and run.script:
             (worker.folder / _SCRIPT_NAME).write_text(f"{script_as_toml(run.script)}\n", "utf-8")
         is_new = all(message.time_note != earlier.time_note for earlier in self.finished)

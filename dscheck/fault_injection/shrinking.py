@@ -14,6 +14,7 @@ from contextlib import closing
 from dataclasses import replace
 from math import ceil
 
+from dscheck.base.wording import counted
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.series import Series, worker_servers
 from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict, ShrunkScript
@@ -125,7 +126,7 @@ class Shrinking:
         options = replace(options, runs=_TRIES, seed=self._failed.seed, timeout=timeout, keep=None, settings=settings)
 
         def show(status: str) -> None:
-            self._show_status(f"shrinking {len(self.best.script)} faults to {len(script)}; {status}")
+            self._show_status(f"shrinking: trying a script of {counted(len(script), 'fault')}; {status}")
 
         with Series(replace(options, is_trial=True), self._verifier, servers=self._servers) as trial:
             while run := trial.next_run(show):

@@ -279,6 +279,7 @@ class RunResult:
         skipped_seconds: the idle time that it has skipped besides, with `skip_idle_time`.
         time_note: why it has skipped little or nothing, or that it could skip. Only the first run has each text.
         script: its faults as entries of `faults.script`.
+        event_interval: the seconds that the program itself leaves between its events, if the log shows that.
     """
 
     number: int
@@ -292,14 +293,21 @@ class RunResult:
     skipped_seconds: float = 0.0
     time_note: str = ""
     script: tuple[str, ...] = ()
+    event_interval: float | None = None
 
 
 @record
 class AbandonedRun:
-    """A run that a time limit or an interrupt has cut short. `status` says what it was doing."""
+    """A run that a time limit or an interrupt has cut short.
+
+    Attributes:
+        status: what it was doing.
+        violated_rules: those that its log violated at the time limit, although later lines could have repaired that.
+    """
 
     log: str
     status: str
+    violated_rules: tuple[str, ...] = ()
 
 
 @record
@@ -309,7 +317,7 @@ class Coverage:
     Attributes:
         untried: the kinds of fault, built in or defined by the user, that no run has injected.
         never_killed: if the fault `kill` was injected, the nodes that it could have hit, but never did.
-        warnings: one for each injected kind that has never had an effect.
+        warnings: what weakens a pass, such as a kind that has never had an effect, or faults that were too short.
         is_tested: false if faults were injected, but none has reached the program.
         unverified: the states between faults that were not verified, so that a later fault may have hidden a violation.
         notes: what they have reached, such as the files that have lost data.

@@ -1,5 +1,6 @@
 """A bad run file is refused before anything starts, with its key and a remedy."""
 
+import os
 from contextlib import nullcontext
 from dataclasses import replace
 from types import SimpleNamespace
@@ -12,6 +13,7 @@ from dscheck.cli.run import parse_verify_options
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.output.own_lines import own_line
 from dscheck.fault_injection.run_file.reading import read_config
+from dscheck.fault_injection.run_file.toml_table import for_shell
 from dscheck.traces.options import VerifyOptions
 from dscheck.verification.runner.rule_runs import may_use_spec
 from tests.support.fixtures.run_files import NODE, RULES, config_of, needs_linux, write_run_file
@@ -94,6 +96,18 @@ def test_syntax_error_has_its_line(tmp_path):
     (tmp_path / "bad.toml").write_text('ready = "x"\nrest = 2s\n', "utf-8")
     with pytest.raises(UserError, match="line 2"):
         read_config(str(tmp_path / "bad.toml"), (), Verifier(parse_verify_options))
+
+
+def test_error_shows_control_characters_as_symbols(tmp_path, capsys):
+    file = write_run_file(tmp_path, faults={"script": ["pause of \x1b]0;title\x07"]})
+    assert commands.run(["run", file]) == 2
+    assert "\x1b" not in capsys.readouterr().err
+
+
+def test_command_that_the_locale_cannot_encode_is_passed_in_utf8(tmp_path, monkeypatch):
+    monkeypatch.setattr("os.fsencode", lambda text: os.fspath(text).encode("ascii", "surrogateescape"))
+    monkeypatch.setattr("os.fsdecode", lambda data: data.decode("ascii", "surrogateescape"))
+    assert os.fsencode(for_shell("echo Zürich")) == "echo Zürich".encode()
 
 
 def test_defaults(tmp_path):

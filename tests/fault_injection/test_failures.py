@@ -259,6 +259,7 @@ def test_restart_lists_the_few_files_that_its_node_finds(tmp_path, files, is_lis
         (1, [], True),
         (1, ["ConnectionRefusedError: [Errno 111] Connection refused"], False),
         (0, [], False),
+        (0, ["cannot read the peers: [Errno 2] No such file or directory: 'peers.txt'"], True),
     ],
 )
 def test_path_is_blamed_for_an_early_exit_only_if_a_file_may_be_missing(code, output, blames_the_path):

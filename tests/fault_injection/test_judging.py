@@ -134,16 +134,16 @@ def test_a_trace_that_nobody_wrote_is_invalid(tmp_path, config):
 
 
 @needs_linux
-def test_log_is_checked_once_more_before_the_timeout(config, monkeypatch):
+def test_log_is_checked_at_growing_intervals(config, monkeypatch):
     from dscheck.fault_injection.worker import log_checks
 
     monkeypatch.setattr(log_checks.run_clock, "true_monotonic", lambda: second)
-    checks = log_checks.LogChecks(SimpleNamespace(config=config, deadline=15), None, SimpleNamespace(log=["a line"]))
+    checks = log_checks.LogChecks(SimpleNamespace(config=config), None, SimpleNamespace(log=["a line"]))
     times = []
     monkeypatch.setattr(checks, "_request_prefix", lambda: times.append(second))
     for second in range(15):  # noqa: B007 - the clock reads it
         checks.irreparable_violation()
-    assert times == [1, 2, 4, 8, 13]
+    assert times == [1, 2, 4, 8]
 
 
 def fault(kind="pause", victim="1", effect=None):

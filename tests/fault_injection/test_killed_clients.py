@@ -6,6 +6,7 @@ from dscheck.fault_injection.judging.killed_clients import KilledClients
 from dscheck.fault_injection.messages import Violation
 from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
 from dscheck.traces.run_results import RunOutcome
+from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.run_files import RULES
 from tests.support.fixtures.scripted_runs import ScriptedRun
 
@@ -54,6 +55,44 @@ def test_interrupted_request_does_not_end_the_wait_for_a_slow_node(tmp_path):
     lines = [*SERVED, "3 c asks for 1", "4 c gets 1", "29 c asks for 2"]
     later = [["35 1 copies 0"], ["45 1 copies 1"]]
     assert outcome_of(tmp_path, lines, WITH_COPIES, later) is UNKNOWN
+
+
+LOCK_RULES = (ROOT / "specs/rules/lock_rules.dsc").read_text("utf-8")
+_LOCK_LINES = {"asks": "requests the lock", "enters": "takes the lock", "leaves": "releases the lock"}
+ROUND = ["1 1 asks", "2 1 enters", "5 1 leaves"]
+HELD = ["26 1 asks", "26 1 enters", "27 2 asks"]
+EXEMPTING_LOCK_RULES = LOCK_RULES.replace("or is_void(w)", "or is_void(w) or (exists e in ends: e.ts - w.ts <= 6s)")
+EXEMPTING_LOCK_RULES += f'event ends = "{WORKLOAD_ENDS}"\n'
+HOLDS = {
+    "awaits its client": ([*ROUND, *HELD], {}, UNKNOWN),
+    "with the advised exemption": (
+        [*ROUND, "6 2 asks", "6 2 enters", "7 2 leaves", *HELD],
+        {"rules": EXEMPTING_LOCK_RULES},
+        ACCEPTED,
+    ),
+    "holds for too long": ([*ROUND, "9 1 asks", "9 1 enters", "27 2 asks"], {}, FAILED),
+    "release served nobody": (["1 2 asks", *ROUND, *HELD[:2]], {}, FAILED),
+    "nobody holds it": ([*ROUND, "27 2 asks"], {}, FAILED),
+    "holder has crashed": ([*ROUND, *HELD, "28 dscheck killed node 1"], {}, FAILED),
+    "holder waits itself": ([*ROUND, *HELD, "28 1 asks"], {}, FAILED),
+    "round was completed": ([*ROUND, *HELD], {"finally": "true"}, FAILED),
+}
+
+
+@pytest.mark.parametrize(("lines", "keys", "outcome"), HOLDS.values(), ids=HOLDS)
+def test_lock_that_awaits_a_killed_client_is_unknown(tmp_path, lines, keys, outcome):
+    keys = {"rules": LOCK_RULES, "nodes": {"1": "a", "2": "b"}, "clients": {"c": "c"}, "progress": "asks"} | keys
+    run = ScriptedRun(tmp_path, rest="2s", **keys)
+    for second, name, text in (line.split(" ", 2) for line in lines):
+        run.add(
+            f"{second} {name} node {name} {_LOCK_LINES[text]}" if text in _LOCK_LINES else f"{second} {name} {text}"
+        )
+    run.kill_clients(KILL_SECOND, "c")
+    verdict = run.verdict([[], []], is_at_rest=True)
+    assert verdict.outcome is outcome
+    if outcome is UNKNOWN:
+        assert "node 1" in verdict.problem
+        assert "<= 6s" in verdict.notes[0]
 
 
 def test_violation_without_a_line_is_not_explained(tmp_path):

@@ -124,6 +124,19 @@ def test_last_request_of_a_killed_client_is_explained(tmp_path, name, second, ad
     run.add(f"{second} {name} asks for 1", f"10 dscheck {WORKLOAD_ENDS}")
     notes = notes_on_log(run.config, run.log.lines(), [Violation("served", 2, lacks_line=True)])
     assert all(word in note for word, note in zip(advice, notes, strict=True))
+    assert not list(
+        notes_on_log(run.config, run.log.lines(), [Violation("served", 2, lacks_line=True)], has_stalled=True)
+    )
+
+
+@pytest.mark.parametrize(
+    ("text", "is_noted"),
+    [("gets 1gets 2", True), ("gets 1asks for 2", True), ("gets 1tick 7", True), ("Choice: gets 1", False)],
+)
+def test_empty_line_is_suspected_only_after_two_messages(tmp_path, text, is_noted):
+    run = ScriptedRun(tmp_path)
+    run.add("1 1 tick 5", f"2 1 {text}", "2 1 ")
+    assert bool(list(notes_on_log(run.config, run.log.lines(), [Violation("sound", 3)]))) is is_noted
 
 
 @pytest.mark.parametrize(("later", "number"), [("0.001 c works", 3), ("1 c works", None), ("0.001 py works", None)])

@@ -74,6 +74,10 @@ RUNS = {
     "restarted after all work": ({"node": "works; ready | ready", "faults": RESTARTS, "rules": SURVIVOR}, UNKNOWN),
     "no survivor": ({"node": "works; ready", "faults": {"kinds": ["kill"]}, "rules": SURVIVOR}, FAILED),
     "work starts late": ({"node": "ready; sleep 0.25; works", "faults": {"count": 0}}, ACCEPTED),
+    "final command completes the work after a break": (
+        {"node": "asks for 1; ready", "finally": "gets 1; exit 0", "faults": {"count": 3}},
+        ACCEPTED,
+    ),
     "final command fails": ({"finally": "exit 1"}, FAILED),
     "final command hangs": ({"finally": "sleep 9"}, FAILED),
     "final command is missing": ({"finally": "exit 127"}, INVALID),
@@ -112,7 +116,7 @@ def test_output_that_was_shut_down_is_an_error(simulation):
     [
         ("works; ready", "tested nothing"),
         ("asks for 1; ready; sleep 0.3; gets 1", "longer wait"),
-        ("ready; sleep 0.3; works", "before the first event"),
+        ("ready; sleep 0.55; works", "before the program's first event"),
     ],
 )
 def test_weak_acceptance_has_a_warning(simulation, node, warning):

@@ -18,6 +18,7 @@ from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.messages import ControlRun, Finished, Job, RunEnded, Verification, VerifyRequest, Violation
 from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
 from dscheck.report.serialization.reports import report_from_json
+from dscheck.report.text.runs_as_text import runs_as_text
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import NODE, config_of, needs_linux, write_run_file
@@ -107,7 +108,7 @@ def test_known_violation_outlasts_the_timeout(run_file, verifier, scripts, monke
         limits.append(arguments[-1])
         return Verification(EXITED.verdict, (Violation("sound", is_irreparable=is_irreparable),))
 
-    monkeypatch.setattr(series, "time", SimpleNamespace(monotonic=lambda: 2 * len(limits)))
+    monkeypatch.setattr(series, "time", SimpleNamespace(monotonic=lambda: 4 * len(limits)))
     scripts["restart"] = [VerifyRequest(), VerifyRequest(), EXITED]
     assert report_of(run_file, Mock(templates=verifier.templates, answer=answer), timeout=1).outcome == outcome
     assert all(seconds >= 1 for seconds in limits)
@@ -168,6 +169,41 @@ def test_report_of_runs_is_not_read_as_an_empty_check(key):
 def test_each_victim_is_killed_once(run_file, verifier, scripts):
     scripts["kill"] = [ACCEPTED, EXITED]
     assert sweep(run_file, verifier, "kill").rows[1].outcome == "failed"
+
+
+def kill_of(victim):
+    return Finished(ACCEPTED.verdict, (InjectedFault("kill", victim, None, None, 1),))
+
+
+@pytest.mark.parametrize(("victims", "run_count"), [("21", 2), ("2221", 4), ("2" * 9, 6)])
+def test_kills_go_on_until_each_victim_was_hit(run_file, verifier, scripts, victims, run_count):
+    scripts["kill"] = list(map(kill_of, victims))
+    assert sweep(run_file, verifier, "kill").rows[1].run_count == run_count
+
+
+@pytest.mark.parametrize(
+    ("nodes", "messages", "further"),
+    [
+        ("123", {"delay": [after_faults(delay=1)]}, {"long delay": "delay", "two at once": "restart,delay"}),
+        ("123", {"delay": [after_faults(delay=0)]}, {"two at once": "restart"}),
+        ("123", {"delay": [after_faults(delay=0)], "restart": [EXITED]}, {}),
+        ("12", {"delay": [after_faults(delay=1)]}, {"long delay": "delay"}),
+    ],
+)
+def test_further_rows_follow_from_the_results(tmp_path, verifier, scripts, nodes, messages, further):
+    scripts |= {kind: list(script) for kind, script in messages.items()}
+    file = write_run_file(tmp_path, nodes=dict.fromkeys(nodes, NODE))
+    rows = sweep(file, verifier, "restart,restart_all,kill,delay").rows
+    assert {row.name: row.settings["faults.kinds"] for row in rows[5:]} == further
+
+
+def test_rule_that_is_violated_at_the_timeout_is_named(run_file, verifier, scripts, monkeypatch):
+    monkeypatch.setattr(series.Series, "is_over", property(lambda runs: bool(runs.report().abandoned)))
+    monkeypatch.setattr(series._Worker, "join", lambda worker: (worker.folder / "run.log").touch())
+    scripts["restart"] = [Finished(UNKNOWN.verdict, violated_at_timeout=("served",))]
+    report = report_of(run_file, verifier, runs=1)
+    assert (report.outcome, [run.violated_rules for run in report.abandoned]) == ("unknown", [("served",)])
+    assert "`served`" in runs_as_text(report)
 
 
 def test_accepted_row_names_a_kind_without_effect(run_file, verifier, scripts):

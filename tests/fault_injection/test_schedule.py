@@ -66,6 +66,16 @@ def test_consecutive_seeds_kill_each_victim(settings):
         assert {plan_faults(settings, first + step)[-1].victims[0] for step in range(3)} == {"1", "2", "3"}
 
 
+def test_kills_go_by_rank_and_by_name_in_turn(settings):
+    assert [plan_faults(settings, seed)[-1].rank for seed in range(1, 8)] == [0, 1, 2, None, None, None, 0]
+
+
+def test_a_third_of_the_temporary_faults_are_aimed_at_the_leader(settings):
+    ranks = [fault.rank for seed in range(30) for fault in plan_faults(settings, seed)[:-1]]
+    assert set(ranks) == {0, None}
+    assert 0.25 < ranks.count(0) / len(ranks) < 0.42
+
+
 def triggers_after(*printers, hits=""):
     triggers = Triggers(["acked"], "123")
     for printer in printers:

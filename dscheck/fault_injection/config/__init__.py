@@ -150,8 +150,11 @@ class RunConfig:
 
     @property
     def can_rest(self) -> bool:
-        """Whether the run can be verified between faults. Clients never rest, and a trace is read only at the end."""
-        return not self.clients and not self.trace
+        """Whether the run can be verified between faults.
+
+        Clients never rest, `finally` completes the work only at the end, and a trace is read only then.
+        """
+        return not self.clients and not self.final_command and not self.trace
 
     def inputs(self) -> Iterator[str | Path]:
         """Yield each string that may be the path of an input of the run, so that `--output` does not overwrite it.

@@ -5,6 +5,7 @@ the *victim*, the node that is hit. It lets no more nodes be down at once than t
 
 A kill at a random time rarely hits a narrow window, such as that between an acknowledgement and the write to disk. So
 most faults wait for a *trigger*, one of the lines that the run file lists in `after`, and hit the node that printed it.
+A fault that the plan has aimed at the leader looks that node up as late as possible, since it may change meanwhile.
 
 The module also records where each fault lies in the log, so that a report can tell which faults preceded a violation.
 If the run file has the key `trace`, the program writes a file that is verified instead of the log. The size of that
@@ -14,6 +15,7 @@ file is then recorded too.
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from itertools import zip_longest
 from math import inf
 from random import Random
@@ -127,10 +129,10 @@ class Injector:
         if fault.kind.hits_all or not self._wait(self._has_room, longest_wait):
             self.recover()
         if self._has_fixed_victim(fault):
-            self._wait(lambda: not self._will_be_free(fault.victims[0]), longest_wait)
+            self._wait(lambda: not self._will_be_free(self._aimed(fault).victims[0]), longest_wait)
         self._delay(fault)
-        trigger, printer = self._await_trigger(fault)
-        free = self._free(fault.victims)
+        trigger, printer = self._await_trigger(self._aimed(fault))
+        free = self._free(self._aimed(fault).victims)
         if fault.kind.hits_all:
             victims = [node for node in self._settings.victims if node in free]
         else:
@@ -201,6 +203,16 @@ class Injector:
         """Return whether the plan has chosen the victim, as it does for a script or a permanent fault."""
         return bool(self._settings.script) or fault.seconds is None
 
+    def _aimed(self, fault: PlannedFault) -> PlannedFault:
+        """Return the fault with the node of its `rank` as the first of its victims, or else without a rank."""
+        leader = self._cluster.seen.leaders.leader()
+        if fault.rank is None or leader is None or leader not in fault.victims:
+            return replace(fault, rank=None)
+        victim = [leader, *(node for node in self._settings.victims if node != leader)][fault.rank]
+        if fault.seconds is not None and not self._free([victim]):
+            return replace(fault, rank=None)
+        return replace(fault, victims=(victim, *(node for node in fault.victims if node != victim)))
+
     def _has_room(self) -> bool:
         """Return whether no node will come back, or `max_down` allows one more and a possible victim is free."""
         down = {*self._active, *self._starting()}
@@ -210,6 +222,10 @@ class Injector:
 
     def _delay(self, fault: PlannedFault) -> None:
         """Let the time pass that precedes the wait for a fault's trigger."""
+        if fault.overlap is not None and self._injections:
+            elapsed = (self._cluster.log.now() - self._injections[-1].line.time) / MICROSECONDS
+            self._wait(lambda: False, fault.overlap - elapsed)
+            return
         text = fault.trigger
         if isinstance(text, str) and not self._triggers.was_printed(text):  # It may be printed only once.
             return
@@ -235,7 +251,7 @@ class Injector:
         else:
             text = triggers.draw(fault.trigger)
         free = self._free(fault.victims)
-        is_fixed = self._has_fixed_victim(fault)  # That victim may never print the entry.
+        is_fixed = self._has_fixed_victim(fault) or fault.rank is not None  # That victim may never print the entry.
         awaited = triggers.least_hit(text, free[:1] if is_fixed and not fault.kind.hits_all else free)
 
         def printer() -> str | None:

@@ -131,9 +131,10 @@ CLOCK = Kind(
     restore_clock,
     resource=Clocks,
     unit="reading",
-    without_effect="no node read its wall clock while it was shifted",
+    without_effect="no node read its wall clock while it was shifted, unless it bypassed LD_PRELOAD",
     is_idle_safe=True,
 )
+DELAY = network_kind("delay", links.delay, _NO_TRAFFIC)
 _ROWS = (
     PAUSE,
     RESTART,
@@ -145,7 +146,7 @@ _ROWS = (
     network_kind("partition", links.partition, _NO_PEER_TRAFFIC, Need.PEERS, is_reserved=True),
     network_kind("isolate", links.isolate, _NO_TRAFFIC),
     network_kind("split", links.split, _NO_PEER_TRAFFIC, Need.PEERS),
-    network_kind("delay", links.delay, _NO_TRAFFIC),
+    DELAY,
     network_kind("loss", links.loss, _NO_DATAGRAM),
     network_kind("duplicate", links.duplicate, _NO_DATAGRAM),
     network_kind("reset", links.reset, _NO_STREAM),

@@ -17,6 +17,9 @@ verified in between, so every fourth seed omits its kill instead.
 
 Such a verification keeps the faults on its two sides apart. Where the user may want them close together, as in a script
 or with `max_down` above 1, only even seeds have any.
+
+Chance also rarely hits the leader at the right time, or lets two short faults meet. So some faults are *aimed*: they
+name their victim by its `rank`, in which the leader is first, or their moment by the fault that they `overlap`.
 """
 
 from collections import Counter
@@ -31,6 +34,11 @@ from dscheck.fault_injection.faults.kinds import known_kinds, listed_kinds
 
 _TRIGGERED_SHARE = 0.75
 _SEEDS_PER_OMITTED_KILL = 4
+_SEEDS_PER_EARLY_START = 4
+_EARLY_SEED = 3  # It is among the three of a sweep.
+_LEADER_SHARE = 1 / 3
+_RECOVERY_SHARE = 0.5  # of the overlapping faults
+_RECOVERY_LENGTH = 0.2  # times `length`: the latest start of such a fault, after the end of the previous one
 _Item = TypeVar("_Item")
 
 
@@ -47,6 +55,9 @@ class PlannedFault:
         victims: the possible victims in order of preference. A node that prints the trigger takes precedence.
         seed: for the further choices of its kind, such as the links to cut.
         verifies_before: an interim verification precedes it.
+        rank: if a leader is known, the position of the victim in the list of the leader and then the run file's other
+            `victims`. It is None if the leader plays no role.
+        overlap: if not None, it begins this many seconds after the previous fault began, without `delay` or `trigger`.
     """
 
     kind: Kind
@@ -56,6 +67,8 @@ class PlannedFault:
     victims: tuple[str, ...]
     seed: str
     verifies_before: bool = False
+    rank: int | None = None
+    overlap: float | None = None
 
 
 def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) -> list[PlannedFault]:
@@ -69,11 +82,23 @@ def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) ->
         can_rest: the log can be verified between the faults; see `RunConfig.can_rest`.
     """
     plan = _scripted(settings, seed) if settings.script else _random(settings, seed, can_rest=can_rest)
-    if (settings.script or settings.max_down > 1) and seed % 2 == 1:
-        return plan
-    for position in _interim_positions(plan, seed):
-        plan[position] = replace(plan[position], verifies_before=True)
+    is_unbroken = (settings.script or settings.max_down > 1) and seed % 2 == 1
+    if not is_unbroken:
+        for position in _interim_positions(plan, seed):
+            plan[position] = replace(plan[position], verifies_before=True)
+    if settings.max_down > 1 and not settings.script:
+        return _in_pairs(plan, settings.length, seed)
     return plan
+
+
+def lets_program_settle(settings: FaultSettings, plan: list[PlannedFault], seed: int) -> bool:
+    """Return whether the first fault awaits the first events of the program, instead of hitting its start-up."""
+    if not plan:
+        return False
+    if settings.script and plan[0].trigger is not None:  # Its line may be printed only once, among those events.
+        return False
+    is_only_kill = len(plan) == 1 and plan[0].seconds is None
+    return is_only_kill or seed % _SEEDS_PER_EARLY_START != _EARLY_SEED
 
 
 def _scripted(settings: FaultSettings, seed: int) -> list[PlannedFault]:
@@ -101,8 +126,45 @@ def _random(settings: FaultSettings, seed: int, *, can_rest: bool) -> list[Plann
     random = Random(f"{seed} amended")  # noqa: S311 - it must be repeatable
     for position, kind in _amendments([fault.kind for fault in plan], kinds, seed, random).items():
         plan[position] = replace(plan[position], kind=kind, seconds=_duration(kind, settings, random))
-    victims = _rotated(settings.victims, earlier_kills)
-    return [replace(fault, victims=victims) if fault.seconds is None else fault for fault in plan]
+    return _with_victims(plan, settings.victims, earlier_kills, seed)
+
+
+def _with_victims(
+    plan: list[PlannedFault], victims: tuple[str, ...], earlier_kills: int, seed: int
+) -> list[PlannedFault]:
+    """Aim some of the temporary faults at the leader, and choose the victim of a kill.
+
+    In one *round* of seeds, each victim is killed once. The first round goes by rank, and so begins with the leader.
+    It can miss a node if each run elects another one, so every second round goes by name.
+    """
+    random = Random(f"{seed} aimed")  # noqa: S311 - it must be repeatable
+    aimed = []
+    for fault in plan:
+        if fault.seconds is None:
+            round_number, position = divmod(earlier_kills, len(victims))
+            rank = position if round_number % 2 == 0 else None
+            aimed.append(replace(fault, victims=_rotated(victims, position), rank=rank))
+        else:
+            aimed.append(replace(fault, rank=0) if random.random() < _LEADER_SHARE else fault)
+    return aimed
+
+
+def _in_pairs(plan: list[PlannedFault], length: float, seed: int) -> list[PlannedFault]:
+    """Let every second fault begin during the previous one, or just after its end, while its victim recovers."""
+    random = Random(f"{seed} overlapping")  # noqa: S311 - it must be repeatable
+    paired = plan[:1]
+    for fault in plan[1:]:
+        previous = paired[-1]
+        if previous.seconds is None or previous.overlap is not None or fault.verifies_before:
+            paired.append(fault)
+            continue
+        if random.random() < _RECOVERY_SHARE:
+            # The time that a recovery takes is unknown, so short waits are drawn more often.
+            overlap = previous.seconds + _RECOVERY_LENGTH * length * random.random() ** 2
+        else:
+            overlap = random.uniform(0, previous.seconds)
+        paired.append(replace(fault, overlap=overlap, trigger=None))
+    return paired
 
 
 def _interim_positions(plan: list[PlannedFault], seed: int) -> list[int]:

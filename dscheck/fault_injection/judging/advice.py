@@ -12,9 +12,9 @@ that its report points to. Line numbers are 1-based.
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import dropwhile, islice
+from itertools import combinations, dropwhile, islice
 from pathlib import Path
 
 from dscheck.fault_injection.config import FINALLY, STDIN_NAME, FaultSettings, RunConfig
@@ -23,6 +23,7 @@ from dscheck.fault_injection.messages import Violation
 from dscheck.fault_injection.output.observations import matches
 from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
+from dscheck.language.rules.templates import Template
 from dscheck.traces.run_results import FailureTiming, InjectedFault
 
 FLUSH = "flush each line, or put `stdbuf -oL` before a C or C++ program"
@@ -30,10 +31,26 @@ EXEMPT_LAST_REQUESTS = f'declare `event ends = "{WORKLOAD_ENDS}"`, and exempt wh
 # Python is told not to buffer, and Node.js writes to a socket immediately.
 _UNBUFFERED_COMMAND = re.compile(r"\s*(?:\S*/)?(?:python[\d.]*|node)\s[^|]*")
 _CLOSE_MICROSECONDS = 10_000  # A logger's thread, or a pipe to another program, delays a line by about as much.
+_MIN_MESSAGE_LENGTH, _MAX_MESSAGE_LENGTH = 4, 300  # characters of a message that is looked for in another line
 
 
-def notes_on_log(config: RunConfig, lines: list[Line], violations: Sequence[Violation]) -> Iterator[str]:
-    """Yield a note if the kill of the clients, or two messages in one line, may explain the violations."""
+def notes_on_log(
+    config: RunConfig, lines: list[Line], violations: Sequence[Violation], *, has_stalled: bool = False
+) -> Iterator[str]:
+    """Yield a note if the kill of the clients, or two messages in one line, may explain the violations.
+
+    If the run `has_stalled`, work had stopped while the clients were still alive, so their kill is not the cause.
+    """
+    if not has_stalled:
+        yield from _notes_on_clients(config, lines, violations)
+    if number := _joined_line(config, lines):
+        yield (
+            f"An empty line follows line {number}. If threads use a plain `print`, that line holds two messages; "
+            'write print(text + "\\n", end="").'
+        )
+
+
+def _notes_on_clients(config: RunConfig, lines: list[Line], violations: Sequence[Violation]) -> Iterator[str]:
     if number := _unanswered_request(config, lines, violations):
         yield (
             f"Line {number} is among the last of a client, which was then killed. If a rule awaits that client's next "
@@ -43,11 +60,6 @@ def notes_on_log(config: RunConfig, lines: list[Line], violations: Sequence[Viol
         yield (
             "Only the last round of the clients is blamed, and the clients were killed within it. If it lacks a step "
             f'of theirs, such as a sync, write {FINALLY} = "COMMAND" to take that step afterwards.'
-        )
-    if number := _joined_line(config, lines):
-        yield (
-            f"An empty line follows line {number}. If threads use a plain `print`, that line holds two messages; "
-            'write print(text + "\\n", end="").'
         )
 
 
@@ -148,14 +160,33 @@ def _joined_line(config: RunConfig, lines: list[Line]) -> int | None:
     """Return the number of a line that may hold two messages, or None.
 
     Python's `print` writes the line break separately, so two threads can write two texts and then two line breaks. The
-    evidence is a line with the words of an event, after which the same process has printed an empty one.
+    evidence is a line with the words of an event and a second message, after which the same process has printed an
+    empty one.
     """
     templates = [template for event in config.events.values() for template in event.templates]
+    messages = {_without_numbers(line.text) for line in lines if line.is_output and line.text.strip()}
     latest: dict[str, int] = {}
     for number, line in enumerate(lines, 1):
         if not line.text and line.name in latest:
             text = lines[latest[line.name] - 1].text
-            if any(all(word in text for word in template.words) for template in templates):
+            found = [template for template in templates if all(word in text for word in template.words)]
+            if found and _has_two_messages(text, found, messages):
                 return latest[line.name]
         latest[line.name] = number
     return None
+
+
+def _has_two_messages(text: str, found: Sequence[Template], messages: Collection[str]) -> bool:
+    """Return whether a text has the words of two events, or begins or ends with one of the log's other `messages`."""
+    if any(template.is_repeated(text, template.exact.search(text)) for template in found):
+        return True
+    for one, other in combinations(({*template.words} for template in found), 2):
+        if one - other and other - one:
+            return True
+    shape = _without_numbers(text)
+    lengths = range(_MIN_MESSAGE_LENGTH, min(len(shape), _MAX_MESSAGE_LENGTH))
+    return any(shape[:length] in messages or shape[-length:] in messages for length in lengths)
+
+
+def _without_numbers(text: str) -> str:
+    return re.sub(r"\d+", "0", text)

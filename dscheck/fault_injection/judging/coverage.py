@@ -1,12 +1,17 @@
 """Says what the faults of a series of runs have tested, and what they have not."""
 
 from collections.abc import Iterator, Sequence
+from math import ceil
+from statistics import median
 
 from dscheck.base.wording import counted
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.fault import Kind
-from dscheck.fault_injection.faults.kinds import known_kinds, listed_kinds, resources_of
+from dscheck.fault_injection.faults.kinds import KILL, known_kinds, listed_kinds, resources_of
 from dscheck.traces.run_results import Coverage, RunResult
+
+_MUCH_LONGER = 2  # times `length`
+_MIN_INTERVAL_SECONDS = 1.0  # A shorter wait may be due to the load of the machine.
 
 
 def coverage_of(config: RunConfig, runs: Sequence[RunResult]) -> Coverage:
@@ -24,6 +29,7 @@ def coverage_of(config: RunConfig, runs: Sequence[RunResult]) -> Coverage:
         warnings=(
             *(f"`{kind.name}` had no effect: {kind.without_effect}." for kind in idle),
             *_missed_triggers(config, runs),
+            *_short_faults(config, runs),
         ),
         is_tested=bool(effective) or all(_is_idle_safe(kind, runs) for kind in idle),
         unverified=tuple(_unverified(config, runs)),
@@ -41,6 +47,23 @@ def _missed_triggers(config: RunConfig, runs: Sequence[RunResult]) -> Iterator[s
         triggers = [run.faults[position].trigger for run in runs if position < len(run.faults)]
         if entry.trigger and triggers and not any(triggers):
             yield f"Fault {position + 1} of the script began without `{entry.trigger}`, which did not come in time."
+
+
+def _short_faults(config: RunConfig, runs: Sequence[RunResult]) -> Iterator[str]:
+    """Yield a warning if the faults whose duration was drawn are much shorter than the program's own intervals."""
+    settings = config.faults
+    if settings.script and all(entry.seconds is not None or entry.kind == KILL.name for entry in settings.script):
+        return
+    intervals = [run.event_interval for run in runs if run.event_interval is not None]
+    if not intervals or all(fault.seconds is None for run in runs for fault in run.faults):
+        return
+    interval = median(intervals)
+    if interval > max(_MUCH_LONGER * settings.length, _MIN_INTERVAL_SECONDS):
+        # A fault lasts at least half of `length`, and a timeout is often two or three intervals.
+        yield (
+            f"The faults lasted at most {settings.length:g} s, but the program takes about {interval:.1f} s for an "
+            f"event, so it may not have noticed them. Try --set faults.length={ceil(4 * interval)}s."
+        )
 
 
 def _unverified(config: RunConfig, runs: Sequence[RunResult]) -> Iterator[str]:

@@ -4,35 +4,108 @@
     12:00:10.0 [dscheck] the workload ends
 
 No wait brings ann's line `57 confirmed`, so a rule that demands it would reject a correct program. But the request
-may also hang, so such a run is unknown, and not accepted.
+may also hang, so such a run is unknown, and not accepted. The same goes for a node that waits for a lock, if the
+clients were killed before they told its holder to release it.
 """
 
+from collections.abc import Collection
 from collections.abc import Set as AbstractSet
+from itertools import pairwise
+from statistics import median
+from typing import NamedTuple
 
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.messages import Violation
-from dscheck.fault_injection.output.observations import Observations, matches
-from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
+from dscheck.fault_injection.output.event_values import value_of
+from dscheck.fault_injection.output.observations import Observations, matches, template_matches
+from dscheck.fault_injection.output.own_lines import DOWN, WORKLOAD_ENDS, own_line
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
+from dscheck.traces.checks.claims import field_value
+
+
+class Holder(NamedTuple):
+    """A node that holds a lock at the end, and how long another had waited for it when the clients were killed."""
+
+    node: str
+    wait_seconds: float
+
+
+class _Hold(NamedTuple):
+    """A line by which a process acquires or releases a lock."""
+
+    line: Line
+    event: str
+    lock: str | None
+    is_acquire: bool
 
 
 class KilledClients:
-    """The clients that were killed just before the line `end`."""
+    """The clients that were killed just before the line `end`. `running` has the processes that are alive."""
 
-    def __init__(self, config: RunConfig, seen: Observations, names: AbstractSet[str], end: Line) -> None:
+    def __init__(
+        self, config: RunConfig, seen: Observations, names: AbstractSet[str], end: Line, running: Collection[str] = ()
+    ) -> None:
+        self._running = running
         self._config = config
         self._seen = seen
         self._names = names
         self._end = end
 
     def may_explain(self, violation: Violation, lines: list[Line]) -> bool:
-        """Return whether a rule only lacks lines of these clients, for requests that may have been in progress."""
+        """Return whether a rule only lacks lines that these clients print or cause, for requests in progress."""
         if any(matches(event, WORKLOAD_ENDS) for event in self._config.events.values()):
             return False  # The rules say themselves what the kill excuses.
+        if self.holder_of(violation, lines):
+            return True
         if not violation.awaited or not all(map(self._is_own_event, violation.awaited)):
             return False
         blamed = violation.all_lines or (violation.line,)
         return all(0 < number <= len(lines) and self._was_in_progress(lines[number - 1]) for number in blamed)
+
+    def holder_of(self, violation: Violation, lines: list[Line]) -> Holder | None:
+        """Return the node whose lock a rule awaits, if it may keep that only for want of a client's next command.
+
+        Its hold must be no longer than usual, and it must not have released the lock since the first blamed request:
+        a waiter that a release has not served hangs for another reason.
+        """
+        config = self._config
+        blamed = violation.all_lines or (violation.line,)
+        if config.final_command or not all(0 < number <= len(lines) for number in blamed):
+            return None
+        requests = [lines[number - 1] for number in blamed]
+        first_time = min(request.time for request in requests)
+        holds = self._holds(lines)
+        if not holds or not holds[-1].is_acquire or holds[-1].event not in violation.awaited:
+            return None
+        acquire = holds[-1].line
+        node = acquire.name
+        if node not in config.nodes or node not in self._running or any(one.name == node for one in requests):
+            return None
+        crash = own_line(config.events, DOWN, node)
+        if any(line.text == crash and line.time >= acquire.time for line in lines):
+            return None
+        if any(not hold.is_acquire and hold.line.name == node and hold.line.time > first_time for hold in holds):
+            return None
+        if self._end.time - acquire.time > max(config.rest * MICROSECONDS, 2 * _usual_length(holds)):
+            return None
+        return Holder(node, (self._end.time - first_time) / MICROSECONDS)
+
+    def _holds(self, lines: list[Line]) -> list[_Hold]:
+        """Return the lines that declare `hold`. There are none if they name several locks."""
+        holds = []
+        for line in lines:
+            if line.event:
+                holds += self._holds_in(line)
+        return holds if len({hold.lock for hold in holds}) == 1 else []
+
+    def _holds_in(self, line: Line) -> list[_Hold]:
+        holds = []
+        for event, pattern in self._config.events.items():
+            for template, captures in template_matches(pattern, line.text):
+                is_held = field_value("hold", value_of("hold", template, captures))
+                if is_held is not None:
+                    holds.append(_Hold(line, event, value_of("lock", template, captures), bool(is_held)))
+        return holds
 
     def _is_own_event(self, event: str) -> bool:
         printers = self._seen.printers.get(event)
@@ -46,3 +119,13 @@ class KilledClients:
         is_waiting = self._seen.last_events.get(request.name) is request
         seconds = max(config.rest, config.patience) if is_waiting else config.rest
         return self._end.time - request.time <= seconds * MICROSECONDS
+
+
+def _usual_length(holds: list[_Hold]) -> float:
+    """Return the median of the microseconds from an acquire to its release, or 0 if there was no release."""
+    lengths = [
+        release.line.time - acquire.line.time
+        for acquire, release in pairwise(holds)
+        if acquire.is_acquire and not release.is_acquire
+    ]
+    return median(lengths) if lengths else 0

@@ -18,22 +18,27 @@ A run is *at rest* once no event has appeared for the run file's `rest` seconds.
 """
 
 from dataclasses import replace
-from math import inf
+from math import ceil, inf
 
 from dscheck.base.record import record
 from dscheck.fault_injection.judging.advice import EXEMPT_LAST_REQUESTS, FLUSH
-from dscheck.fault_injection.judging.killed_clients import KilledClients
+from dscheck.fault_injection.judging.killed_clients import Holder, KilledClients
 from dscheck.fault_injection.messages import Verification, Violation
 from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.traces.run_results import InjectedFault, OutputLine, RunOutcome, RunVerdict
 
 _SURVIVOR = "survivor"  # the rule of the shipped files that demands work by a node which is not killed afterwards
+_EXEMPT_SECONDS = 2
 _NO_EVENT = "the program printed no event after the first fault"
 _KEEP_WORKING = "Let it work until it is stopped, or add a client."
 MAY_BE_UNTESTED = (
     f"The faults may have tested nothing: {_NO_EVENT}. That is right if it prints only changes, and there was none. "
     "Otherwise let it work until it is stopped, or add a client."
+)
+BEFORE_FIRST_EVENT = (
+    "All faults began before the program's first event, so they may have tested only its start-up. "
+    "Name that event in `progress`, or raise `patience`."
 )
 
 
@@ -45,8 +50,10 @@ class Attempt:
         is_at_rest: the events had ceased before it.
         events: for each of its violations, a number that identifies the blamed event. If a node prints the same
             event again and again, all these lines have one number; see `Line.event`.
-        interrupted: the violations that only lack a line which a client could not print, since dscheck killed it.
+        interrupted: the violations that only lack a line which a client could not print or cause, since dscheck killed
+            it.
         change_count: the events so far that are no repetitions.
+        holder: the node that keeps a lock for that reason, if that explains the first of them.
     """
 
     verification: Verification
@@ -54,6 +61,7 @@ class Attempt:
     events: tuple[int, ...] = ()
     interrupted: tuple[Violation, ...] = ()
     change_count: int = 0
+    holder: Holder | None = None
 
     @property
     def is_rejected(self) -> bool:
@@ -79,7 +87,8 @@ def attempt_of(
 
     violations = verification.violations
     interrupted = tuple(one for one in violations if clients and clients.may_explain(one, lines))
-    return Attempt(verification, is_at_rest, tuple(map(event_of, violations)), interrupted, seen.change_count)
+    holder = clients.holder_of(interrupted[0], lines) if clients and interrupted else None
+    return Attempt(verification, is_at_rest, tuple(map(event_of, violations)), interrupted, seen.change_count, holder)
 
 
 @record
@@ -95,7 +104,7 @@ class Evidence:
         planned_faults: the `count` of the run file.
         has_worked: `progress` or an event has appeared, or the run file gives no way to tell.
         works_after_fault: likewise, after the first fault began.
-        has_worked_late: the first event came only after the faults and a rest.
+        has_worked_late: the first event, other than a `ready` line, came only after the last fault began.
         has_live_node: a node is still running.
         last_lines: the latest output of each process.
     """
@@ -150,12 +159,7 @@ def _of_log(evidence: Evidence) -> RunVerdict | None:
     if verdict.outcome is not RunOutcome.FAILED:
         return verdict
     if not latest.is_rejected:
-        problem = f"`{violations[0].rule}` awaits a line of a client that dscheck has killed"
-        note = (
-            f"Only the last requests are blamed. To decide such runs, {EXEMPT_LAST_REQUESTS}, as in "
-            "`… or (exists e in ends: e.ts - REQUEST.ts <= 2s)`."
-        )
-        return replace(verdict, outcome=RunOutcome.UNKNOWN, problem=problem, notes=(note,))
+        return _interrupted(verdict, violations[0].rule, latest.holder)
     verdict = replace(verdict, faults_before=_faults_before(latest.verification, evidence.lines_before))
     if not evidence.may_wait or _stall(evidence) or any(one.is_irreparable for one in violations):
         return verdict
@@ -171,6 +175,22 @@ def _of_log(evidence: Evidence) -> RunVerdict | None:
         "Let the work end when the clients do, or raise the rule file's GRACE with --set."
     )
     return replace(verdict, outcome=RunOutcome.UNKNOWN, problem="the run never came to rest", notes=(note,))
+
+
+def _interrupted(verdict: RunVerdict, rule: str, holder: Holder | None) -> RunVerdict:
+    """Make a failure unknown that the kill of the clients explains."""
+    problem = f"`{rule}` awaits a line of a client that dscheck has killed"
+    seconds = _EXEMPT_SECONDS
+    if holder:
+        problem = (
+            f"`{rule}` awaits a lock that node {holder.node} still holds, perhaps since dscheck killed the clients"
+        )
+        seconds = max(seconds, ceil(2 * holder.wait_seconds))
+    note = (
+        f"Only the last requests are blamed. To decide such runs, {EXEMPT_LAST_REQUESTS}, as in "
+        f"`… or (exists e in ends: e.ts - REQUEST.ts <= {seconds}s)`."
+    )
+    return replace(verdict, outcome=RunOutcome.UNKNOWN, problem=problem, notes=(note,))
 
 
 def _is_stuck(latest: Attempt, earlier: Attempt) -> bool:
@@ -247,7 +267,7 @@ def _with_warnings(verdict: RunVerdict, evidence: Evidence) -> RunVerdict:
     if evidence.faults and not evidence.works_after_fault:
         warnings.append(MAY_BE_UNTESTED)
     if evidence.has_worked_late:
-        warnings.append("The faults were over before the first event. Name it in `progress`, and they wait for it.")
+        warnings.append(BEFORE_FIRST_EVENT)
     if evidence.may_wait and not is_at_rest:
         assumptions.append("Events still appeared at the end, so the latest work did not have to be finished.")
     return replace(verdict, warnings=tuple(warnings), assumptions=tuple(assumptions))

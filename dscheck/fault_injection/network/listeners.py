@@ -28,6 +28,7 @@ _LOOPBACK_INDEX = 1
 _NO_COOKIE = b"\xff" * 8
 _AWAITING_STATE = {TCP: 10, UDP: 7}  # TCP_LISTEN and TCP_CLOSE: the states of sockets that receive from anybody
 _ALL_STATES = 0xFFF
+_BOUND_INACTIVE_STATE = 13  # TCP_BOUND_INACTIVE, since Linux 6.8. An older kernel lists no such socket.
 _SILENT_STATES = 1 << 6 | 1 << 7 | 1 << 10  # TCP_TIME_WAIT, TCP_CLOSE and TCP_LISTEN
 _RETRANSMISSION_TIMER, _WINDOW_PROBE_TIMER = 1, 4
 # The kernel's structures. A request consists of the first four, and a reply of a header and a socket or an error.
@@ -100,6 +101,10 @@ class SocketTable:
         """Return the listening TCP sockets, and the UDP sockets without a peer."""
         return [*self._listeners(TCP, port=0), *self._listeners(UDP, port=0)]
 
+    def bound_only(self) -> list[Listener]:
+        """Return the TCP sockets that are bound, but neither listen nor are connected."""
+        return self._listeners(TCP, port=0, state=_BOUND_INACTIVE_STATE)
+
     def has_datagram_port(self, port: int) -> bool:
         """Return whether a UDP socket without a peer is bound to a port, on any address."""
         return bool(self._listeners(UDP, port))
@@ -112,10 +117,10 @@ class SocketTable:
             timers.update(timer for _, _, timer, *_ in self._listed_sockets())
         return _RETRANSMISSION_TIMER in timers or _WINDOW_PROBE_TIMER in timers
 
-    def _listeners(self, protocol: int, port: int) -> list[Listener]:
-        """Return the listeners of a protocol on a port, or on all ports for 0."""
+    def _listeners(self, protocol: int, port: int, state: int | None = None) -> list[Listener]:
+        """Return the listeners of a protocol on a port, or on all ports for 0; or its sockets in another `state`."""
         found = []
-        states = 1 << _AWAITING_STATE[protocol]
+        states = 1 << (state or _AWAITING_STATE[protocol])
         for family, size in ((socket.AF_INET, 4), (socket.AF_INET6, 16)):
             self._ask(_REQUEST | _DUMP, family, protocol, states, _ENDPOINTS.pack(port, 0, b"", b""))
             for *_, bound_port, address in self._listed_sockets():

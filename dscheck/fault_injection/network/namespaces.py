@@ -114,7 +114,11 @@ def enter_new_place(ports: range) -> bool:
         if has_ipv6:
             _configure(_IPV6_SETTINGS)
     except OSError as error:
-        raise _unsupported(str(error), "In a container, /proc/sys/net must be writable.") from None
+        remedy = (
+            "In a container, /proc/sys/net must be writable. Start it with `--security-opt systempaths=unconfined` in "
+            "Docker, `--security-opt unmask=ALL` in Podman, or `--privileged`."
+        )
+        raise _unsupported(str(error), remedy) from None
     _run_ip("-4", _IPV4_COMMANDS)
     if has_ipv6:
         try:

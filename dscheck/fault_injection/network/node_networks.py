@@ -143,12 +143,12 @@ class NodeNetworks:
                     reserve_ports(reserved)
 
     def _listeners(self) -> dict[str, list[Listener]]:
-        """Return the listeners of each place, and record them with its abstract sockets."""
+        """Return the listeners of each place, and record them with the other names that it has bound."""
         found = {}
         for place in self._namespaces:
             with self.entered(place), closing(SocketTable()) as table:
                 found[place] = table.listeners()
-                self._bound.add(place, found[place], abstract_sockets())
+                self._bound.add(place, [*found[place], *table.bound_only()], abstract_sockets())
         return found
 
 

@@ -140,6 +140,12 @@ def first_exception(
     return min(traces, key=rank, default=None)
 
 
+def uncaught_exceptions(log: RunLog, names: Iterable[str]) -> list[StackTrace]:
+    """Return the stack traces that have ended a thread, a task or a process, in the order of the log."""
+    traces = [trace for name in names for trace in _Output(log, name).traces if trace.is_uncaught]
+    return sorted(traces, key=lambda trace: trace.message.time)
+
+
 def _share(names: Collection[str]) -> int:
     """Return how many lines each of these processes gets on each side of the moment."""
     return max(_MIN_LINES, min(_MAX_LINES, _LINES_OF_ALL // len(names)))

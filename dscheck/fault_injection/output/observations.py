@@ -20,6 +20,7 @@ from functools import lru_cache
 
 from dscheck.fault_injection.config import LinePattern, RunConfig
 from dscheck.fault_injection.config.workload import ACKNOWLEDGED, DRIVER
+from dscheck.fault_injection.output.leaders import Leaders
 from dscheck.fault_injection.output.own_lines import DOWN, OWN_EVENTS, STARTED
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.output.triggers import Triggers
@@ -42,11 +43,16 @@ class Observations:
     Attributes:
         restarted: the nodes that have been started more than once.
         ready: the processes that have printed `ready`, or opened their port, since they were last started.
+        ready_events: the events that those lines match too.
         progress: the lines that match `progress`.
         event_count: the number of lines that are events or match `progress`.
         last_event_time: when the latest of those was read, by `time.monotonic`.
         change_count: the number of events that do not just repeat the previous one of their process.
         last_work: the latest line that matches `progress`, or an event other than `started`, `down` and `stopped`.
+        first_activity: the first line that matches `progress`, or is such an event and not among `ready_events`.
+        activity: the times of all lines of that sort, by their process and their event.
+        most_repetitions: the length of the longest list in `activity`.
+        leaders: which node seems to lead.
         printers: the processes that have printed each event.
         last_events: the latest line of each process that is an event.
         failed: the first line that matches `fail_on`.
@@ -65,10 +71,16 @@ class Observations:
         self._captured_nodes: defaultdict[str, set[str]] = defaultdict(set)
         self.restarted: set[str] = set()
         self.ready: set[str] = set()
+        self.ready_events: set[str] = set()
         self.progress: list[Line] = []
         self.event_count = 0
         self.change_count = 0
         self.last_work: Line | None = None
+        self.first_activity: Line | None = None
+        self.activity: defaultdict[tuple[str, str], list[int]] = defaultdict(list)
+        self.most_repetitions = 0
+        work = (pattern for event, pattern in config.events.items() if event not in OWN_EVENTS)
+        self.leaders = Leaders(config.nodes, [template for pattern in work for template in pattern.templates])
         self.last_event_time = time.monotonic()
         self.printers: dict[str, set[str]] = {}
         self.last_events: dict[str, Line] = {}
@@ -85,6 +97,7 @@ class Observations:
         """Note that a process starts or restarts. For a node, `started` is the provisional line that reports it."""
         self.ready.discard(name)
         self._last_values.pop(name, None)
+        self.leaders.forget(name)
         if name in self._started:
             self.restarted.add(name)
         self._started.add(name)
@@ -109,18 +122,31 @@ class Observations:
         if self.unopened_output is None and _OUTPUT_PATH.search(line.text) and _CANNOT_OPEN.search(line.text):
             self.unopened_output = line
         own_ready = config.services[name].ready if name in config.services else None
-        if name not in self.ready and matches(own_ready or config.ready, line.text):
+        is_ready_line = name not in self.ready and matches(own_ready or config.ready, line.text)
+        if is_ready_line:
             self.ready.add(name)
         is_progress = matches(config.progress, line.text) and (name == DRIVER or not config.workload)
         if is_progress:
             self.progress.append(line)
             self.last_work = line
-        if self._add_events(line) or is_progress:
+        events = self._add_events(line)
+        if events or is_progress:
             self.event_count += 1
             self.last_event_time = time.monotonic()
+        if is_ready_line:
+            self.ready_events.update(events)
+        work = [event for event in events if event not in OWN_EVENTS and event not in self.ready_events]
+        if is_progress or (work and STARTED not in events):
+            self._add_activity(line, work[0] if work else "")
         for pattern in config.faults.after:
             if matches(pattern, line.text):
                 self.triggers.add(pattern.text, self._subject_of(line))
+
+    def _add_activity(self, line: Line, event: str) -> None:
+        self.first_activity = self.first_activity or line
+        times = self.activity[line.name, event]
+        times.append(line.time)
+        self.most_repetitions = max(self.most_repetitions, len(times))
 
     def _subject_of(self, line: Line) -> str:
         """Return the node that a trigger is about, which is normally the process that has printed it.
@@ -138,15 +164,16 @@ class Observations:
             return None
         return min(names) if names and node not in names else None
 
-    def _add_events(self, line: Line) -> bool:
-        """Record the events that a line matches, and return whether there is any."""
+    def _add_events(self, line: Line) -> list[str]:
+        """Record the events that a line matches, and return their names."""
         values = []
         for event, pattern in self._config.events.items():
-            for template, captures in _captures(pattern, line.text):
+            for template, captures in template_matches(pattern, line.text):
                 values.append((event, captures))
                 self.printers.setdefault(event, set()).add(line.name)
                 if event not in OWN_EVENTS:
                     self.last_work = line
+                    self.leaders.add(line.name, template, captures)
                 is_renamed = any(field.key == "node" for field in template.fields)  # as "node=client{node}"
                 if "node" in captures and event != DOWN and not is_renamed:
                     self._captured_nodes[line.name].add(captures["node"])
@@ -154,7 +181,7 @@ class Observations:
                     self._announce_start.add(line.name)
                     self._withdraw(self._provisional_starts.pop(line.name))
         if not values:
-            return False
+            return []
         if values == self._last_values.get(line.name):
             line.event = self.last_events[line.name].event
         else:
@@ -162,20 +189,20 @@ class Observations:
             line.event = self.change_count
         self._last_values[line.name] = values
         self.last_events[line.name] = line
-        return True
+        return [event for event, _ in values]
 
 
 def matches(pattern: LinePattern | None, text: str) -> bool:
     """Return whether there is a pattern, and the text of a line matches it."""
-    return pattern is not None and any(_captures(pattern, text))
+    return pattern is not None and any(template_matches(pattern, text))
 
 
 def captures_of(pattern: LinePattern, text: str) -> dict[str, str] | None:
     """Return the values in the text of a line, by the first template that matches it; or None."""
-    return next((captures for _, captures in _captures(pattern, text)), None)
+    return next((captures for _, captures in template_matches(pattern, text)), None)
 
 
-def _captures(pattern: LinePattern, text: str) -> Iterator[tuple[Template, dict[str, str]]]:
+def template_matches(pattern: LinePattern, text: str) -> Iterator[tuple[Template, dict[str, str]]]:
     """Yield the templates that match a line, with their captures."""
     for template in pattern.templates:
         if all(word in text for word in template.words):

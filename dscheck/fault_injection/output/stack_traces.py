@@ -41,14 +41,19 @@ class StackTrace:
 
     Attributes:
         gist: the lines to quote, in the order of the output. They include the `message`.
-        is_uncaught: its runtime says that it has ended a thread, a task or the process.
+        uncaught_mark: the words by which its runtime says that it has ended a thread, a task or the process, if any.
     """
 
     start: int
     end: int
     message: Line
     gist: tuple[Line, ...]
-    is_uncaught: bool
+    uncaught_mark: str
+
+    @property
+    def is_uncaught(self) -> bool:
+        """Whether it has ended a thread, a task or the process."""
+        return bool(self.uncaught_mark)
 
 
 def stack_traces(lines: Sequence[Line]) -> Iterator[StackTrace]:
@@ -72,7 +77,8 @@ def stack_traces(lines: Sequence[Line]) -> Iterator[StackTrace]:
 def _trace(lines: Sequence[Line], start: int, end: int, message: int, others: Sequence[int]) -> StackTrace:
     quoted = {message, *(at for at in (start, *others) if not _is_python_heading(lines[at]))}
     gist = tuple(lines[at] for at in sorted(quoted))
-    return StackTrace(start, end, lines[message], gist, is_uncaught=bool(_UNCAUGHT.search(lines[start].text)))
+    mark = _UNCAUGHT.search(lines[start].text)
+    return StackTrace(start, end, lines[message], gist, mark[0].strip() if mark else "")
 
 
 def _own(lines: Sequence[Line], frames: Sequence[int]) -> list[int]:

@@ -32,6 +32,10 @@ from dscheck.traces.run_results import RunOutcome
 _NOT_EXECUTED = (126, 127)  # the exit codes of a shell that cannot start a command
 # as shells, Python, Node.js, Java and Go say it
 _MISSING_FILE = re.compile(r"(?i)no such file|not[ _]?found|no module|(can't|cannot|not|unable to) (find|open|access)")
+_MISSING_ADDRESS = re.compile(
+    r"(?i)(cannot|can't) assign requested address|address not available|network is unreachable"
+    r"|EADDRNOTAVAIL|ENETUNREACH"
+)
 
 
 def describe_exit(code: int) -> str:
@@ -63,7 +67,13 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
         problem += " after its restart"
     else:
         problem += " before it was ready"
-        remedy = remedy_for_early_exit(config.folder, code, [line.text for line in last_lines(log, name)])
+        output = [line.text for line in last_lines(log, name)]
+        remedy = remedy_for_early_exit(config.folder, code, output)
+        if config.private_network and any(map(_MISSING_ADDRESS.search, output)):
+            remedy = (
+                "The run has a private network, whose only addresses are 127.0.0.0/8 and ::1. Use one of those, or do "
+                "without --jobs, network faults, `skip_idle_time` and `private_network`, which turn it on."
+            )
     if is_in_setup(config, seen, name):
         raise RunEnded(RunOutcome.INVALID, problem, remedy, last_lines(log, name))
     raise RunEnded(RunOutcome.FAILED, problem, remedy, last_lines(log, name, config.commands))
@@ -71,13 +81,16 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
 
 def remedy_for_early_exit(folder: Path, code: int, output: Sequence[str]) -> str:
     """Return the advice for a process that exits before it is ready. `folder` holds the run file."""
-    if code == 0:
+    lacks_file = any(map(_MISSING_FILE.search, output))
+    if code == 0 and not lacks_file:
         return "It must stay in the foreground."
-    if output and not any(map(_MISSING_FILE.search, output)):
+    if output and not lacks_file:
         return "Its output should say why. If it needs another process, list that under [services], or let it retry."
     remedy = "Each command starts in an empty folder, so name your files as in $HERE/node.py."
     if " " in str(folder):
         remedy += """ $HERE contains a space, so quote it: 'python3 "$HERE/node.py"'."""
+    if code == 0:  # A daemon may have reported a file that it can do without.
+        remedy += " If it has all its files, it must stay in the foreground."
     return remedy
 
 

@@ -41,7 +41,7 @@ from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.output.own_lines import DOWN, OWN_EVENTS, STOPPED, own_line_problem
 from dscheck.fault_injection.run_file.overrides import apply_setting, is_of_rules
 from dscheck.fault_injection.run_file.scripts import SCRIPT, read_script
-from dscheck.fault_injection.run_file.toml_table import Table
+from dscheck.fault_injection.run_file.toml_table import Table, for_shell
 from dscheck.fault_injection.run_file.workload_table import (
     implied_keys,
     read_workload,
@@ -201,7 +201,7 @@ def _final_command(top: Table, processes: Collection[str]) -> str | None:
         raise top.error(FINALLY, "is also the name of a process", "rename that process")
     if "workload" in top.values:
         raise top.error(FINALLY, "cannot be combined with [workload], whose clients end their operations", "remove it")
-    return top.string(FINALLY, "echo sync > ../2/stdin")
+    return top.command(FINALLY, "echo sync > ../2/stdin")
 
 
 def _trace(top: Table) -> str | None:
@@ -256,7 +256,7 @@ def _check_process_names(top: Table) -> None:
 
 
 def _commands(table: Table) -> dict[str, str]:
-    return {name: table.string(name, "python3 $HERE/program.py") for name in table.values}
+    return {name: table.command(name, "python3 $HERE/program.py") for name in table.values}
 
 
 def _services(table: Table, events: Events) -> dict[str, Service]:
@@ -266,9 +266,9 @@ def _services(table: Table, events: Events) -> dict[str, Service]:
             own = table.table(name)
             own.allow_only(("run", "ready"))
             ready = _optional_pattern(own, "ready", "Ready to accept connections", events)
-            services[name] = Service(own.string("run", "redis-server"), ready)
+            services[name] = Service(own.command("run", "redis-server"), ready)
         else:
-            services[name] = Service(table.string(name, "redis-server"), None)
+            services[name] = Service(table.command(name, "redis-server"), None)
     return services
 
 
@@ -354,7 +354,7 @@ def _fault_commands(table: Table) -> dict[str, tuple[str, str]]:
             raise table.error(kind, "cannot name a new kind of fault", "use another word, such as `cut`")
         match value:
             case [str(begin), str(end)] if begin.strip() and "\0" not in begin + end:
-                commands[kind] = (begin, end)
+                commands[kind] = (for_shell(begin), for_shell(end))
             case _:
                 remedy = f'write commands.{kind} = ["BEGIN", "END"]; $NAME is the victim'
                 raise table.error(kind, "must be two commands, which begin and end the fault", remedy)

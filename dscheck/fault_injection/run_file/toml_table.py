@@ -1,5 +1,6 @@
 """Typed access to a table of a run file. Each error names the file and the key, and has a remedy."""
 
+import os
 from collections.abc import Collection, Mapping
 from typing import Any
 
@@ -59,6 +60,10 @@ class Table:
         problem = "is missing" if value is None else "must be a string that is not empty"
         raise self.error(key, problem, f'write, for example, {key} = "{example}"')
 
+    def command(self, key: str, example: str) -> str:
+        """Return a required shell command."""
+        return for_shell(self.string(key, example))
+
     def strings(self, key: str, default: Collection[str], example: str) -> tuple[str, ...]:
         """Return a list of strings. Integers count too, since nodes are often numbered."""
         values = self.values.get(key, list(default))
@@ -87,6 +92,15 @@ class Table:
             remedy = f'write a number and a unit in quotes, as in {key} = "{default}" or "500ms"'
             raise self.error(key, "must be a duration above 0", remedy)
         return seconds
+
+
+def for_shell(command: str) -> str:
+    """Return a command in a form that a process can be given. If the locale cannot encode it, that is its UTF-8."""
+    try:
+        os.fsencode(command)
+    except UnicodeEncodeError:
+        return os.fsdecode(command.encode("utf-8", "surrogateescape"))
+    return command
 
 
 def seconds_of(value: object) -> float | None:

@@ -86,7 +86,7 @@ def read_workload(top: Table, folder: Path, ports: Mapping[str, int]) -> Workloa
         if key in table.values:
             raise table.error(key, "needs a class", 'write client = "client.py:Store"; see `dscheck docs stores`')
     table.allow_only((*_EXAMPLES, "client", "clients", "rate", "timeout"))
-    commands = {name: table.string(name, example) for name, example in _EXAMPLES.items() if name in table.values}
+    commands = {name: table.command(name, example) for name, example in _EXAMPLES.items() if name in table.values}
     client_class = None
     operations = tuple(commands)
     if "client" in table.values:

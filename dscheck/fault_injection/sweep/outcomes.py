@@ -4,7 +4,7 @@ For a real program, a sweep prints a table in which each *row* is a few runs wit
 
     pause     1   FAILED      mutual-exclusion
     restart   3   accepted
-    clock     1   no effect   no node read its wall clock while it was shifted
+    clock     1   no effect   no node read its wall clock while it was shifted, unless it bypassed LD_PRELOAD
 
 Several runs share the machine, and that load alone can make a correct program miss a timeout. So this module also
 recognizes the failures that load may explain. `running` repeats such a row alone, and `after_repeating` combines both
@@ -15,7 +15,7 @@ from dataclasses import replace
 
 from dscheck.fault_injection.config import FaultSettings
 from dscheck.fault_injection.faults.kinds import known_kinds
-from dscheck.fault_injection.judging.verdicts import MAY_BE_UNTESTED
+from dscheck.fault_injection.judging.verdicts import BEFORE_FIRST_EVENT, MAY_BE_UNTESTED
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunReport, RunVerdict
 from dscheck.traces.survival_results import RowOutcome, SurvivalRow
 
@@ -34,7 +34,10 @@ def outcome_of(report: RunReport, faults: FaultSettings) -> tuple[RowOutcome, st
         kinds = dict.fromkeys(fault.kind for run in report.runs for fault in run.faults)
         return RowOutcome.NO_EFFECT, "; ".join(known_kinds(faults)[kind].without_effect for kind in kinds)
     if not report.is_complete:
-        return RowOutcome.UNKNOWN, "interrupted" if report.interrupted else "the timeout expired"
+        reason = "interrupted" if report.interrupted else "the timeout expired"
+        if rules := dict.fromkeys(rule for run in report.abandoned for rule in run.violated_rules):
+            reason += f"; violated so far: {', '.join(rules)}"
+        return RowOutcome.UNKNOWN, reason
     return RowOutcome.ACCEPTED, ""
 
 
@@ -52,8 +55,10 @@ def notes_of(report: RunReport, outcome: RowOutcome) -> tuple[str, ...]:
     warnings = dict.fromkeys(text for run in report.runs for text in run.verdict.warnings)
     if outcome is RowOutcome.NO_EFFECT:  # They may say why, as when the data lies outside the nodes' folders.
         return tuple(text for text in warnings if text != MAY_BE_UNTESTED)
-    if not all(MAY_BE_UNTESTED in run.verdict.warnings for run in report.runs):
-        warnings.pop(MAY_BE_UNTESTED, None)  # Killing a follower may change nothing, but another run killed the leader.
+    # Killing a follower may change nothing, and one seed hits the start-up on purpose. Another run makes up for that.
+    for text in (MAY_BE_UNTESTED, BEFORE_FIRST_EVENT):
+        if not all(text in run.verdict.warnings for run in report.runs):
+            warnings.pop(text, None)
     return (*warnings, *report.coverage.warnings, *report.coverage.notes)
 
 

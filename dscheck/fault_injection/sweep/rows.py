@@ -7,25 +7,32 @@ with `dscheck run --set`. The first row has no faults. Then each kind of fault h
     long pause    faults.kinds=pause  faults.length=5s  faults.count=4
     kill          faults.kinds=kill  faults.count=1
 
+Two further rows depend on the results of those, and are planned afterwards:
+
+    long delay    faults.kinds=delay  faults.length=5s  faults.count=4     if `delay` has had an effect
+    two at once   faults.kinds=pause,restart  faults.max_down=2            with the temporary kinds that were survived
+
 A `script` in the run file has a row too. With `--vary KEY=VALUES`, the rows after the first are the combinations
 of those values instead.
 """
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 from math import ceil, prod
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.record import record
-from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings
+from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings, RunConfig
 from dscheck.fault_injection.fault import Need
-from dscheck.fault_injection.faults.kinds import KILL, PAUSE, known_kinds
+from dscheck.fault_injection.faults.kinds import DELAY, KILL, PAUSE, known_kinds
+from dscheck.traces.survival_results import RowOutcome, SurvivalRow
 
 KINDS, COUNT = "faults.kinds", "faults.count"
-_LONG_PAUSE_FACTOR = 5  # times the run file's `length` of a fault
-_LONG_PAUSE_SHARE = 1 / 3  # of the run file's `count` of faults, so that these runs do not take five times as long
+_MIN_NODES_FOR_TWO = 3  # One node is then left.
+_LONG_FACTOR = 5  # times the run file's `length` of a fault
+_LONG_SHARE = 1 / 3  # of the run file's `count` of faults, so that these runs do not take five times as long
 _MAX_ROWS = 1000
 _OUTER_COMMA = re.compile(r",(?![^\[]*\])")  # a comma outside brackets
 _RANGE = re.compile(r"(\d{1,9})\.\.(\d{1,9})")
@@ -76,10 +83,33 @@ def _rows_of_kinds(faults: FaultSettings, *, is_restricted: bool) -> Iterator[Pl
             continue
         yield PlannedRow(name, {KINDS: name}, needs_files=Need.FILES in kind.needs and not is_restricted)
         if name == PAUSE.name:
-            length = f"{faults.length * _LONG_PAUSE_FACTOR:.9f}".rstrip("0").rstrip(".")
-            drawn = DEFAULT_COUNT if faults.script or not faults.count else faults.count
-            count = ceil(drawn * _LONG_PAUSE_SHARE)
-            yield PlannedRow("long pause", {KINDS: name, "faults.length": f"{length}s", COUNT: str(count)})
+            yield _long_row(name, faults)
+
+
+def _long_row(kind: str, faults: FaultSettings) -> PlannedRow:
+    length = f"{faults.length * _LONG_FACTOR:.9f}".rstrip("0").rstrip(".")
+    count = ceil(_drawn_count(faults) * _LONG_SHARE)
+    return PlannedRow(f"long {kind}", {KINDS: kind, "faults.length": f"{length}s", COUNT: str(count)})
+
+
+def _drawn_count(faults: FaultSettings) -> int:
+    return DEFAULT_COUNT if faults.script or not faults.count else faults.count
+
+
+def plan_further_rows(config: RunConfig, results: Sequence[SurvivalRow]) -> Iterator[PlannedRow]:
+    """Yield the rows that follow from the `results` of those for single kinds. `config` is after `--set`."""
+    faults = config.faults
+    kinds = known_kinds(faults)
+    of_kinds = {row.name: row for row in results if row.name in kinds and row.settings.get(KINDS) == row.name}
+    delay = of_kinds.get(DELAY.name)
+    if delay and delay.report and any(fault.effect for run in delay.report.runs for fault in run.faults):
+        yield _long_row(DELAY.name, faults)
+    survived = [kinds[name] for name, row in of_kinds.items() if row.outcome is RowOutcome.ACCEPTED]
+    names = [kind.name for kind in survived if kind.end and not kind.hits_all]
+    has_two_victims = len(faults.victims) > 1 or bool(faults.script)  # These rows do not have the script's victims.
+    if names and len(config.nodes) >= _MIN_NODES_FOR_TWO and has_two_victims:
+        count = max(2, _drawn_count(faults))
+        yield PlannedRow("two at once", {KINDS: ",".join(names), "faults.max_down": "2", COUNT: str(count)})
 
 
 def _varied_rows(varied: Mapping[str, str]) -> Iterator[PlannedRow]:

@@ -37,13 +37,14 @@ from dscheck.fault_injection.sweep.outcomes import (
     notes_of,
     outcome_of,
 )
-from dscheck.fault_injection.sweep.rows import COUNT, KINDS, NO_FAULTS, PlannedRow, plan_rows
+from dscheck.fault_injection.sweep.rows import COUNT, KINDS, NO_FAULTS, PlannedRow, plan_further_rows, plan_rows
 from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
 from dscheck.traces.survival_results import RowOutcome, SurvivalReport, SurvivalRow
 from dscheck.version import VERSION
 
 DEFAULT_RUNS = 3
 DEFAULT_JOBS = 4
+_MAX_KILL_ROUNDS = 3  # From any seed, these include a whole round that kills the victims by name; see `schedule`.
 
 
 @record
@@ -110,9 +111,9 @@ class Sweep:
         self._servers = worker_servers()
         self._has_written_file = False
         is_killing = options.settings.get(KINDS) == KILL.name
-        faults = self._config_of({**options.settings, COUNT: "1"} if is_killing else options.settings).faults
+        self._config = self._config_of({**options.settings, COUNT: "1"} if is_killing else options.settings)
         self._rows = [self._row(NO_FAULTS, may_be_refused=False)]
-        for planned in plan_rows(faults, options.settings, options.varied):
+        for planned in plan_rows(self._config.faults, options.settings, options.varied):
             self._rows.append(self._row(planned, may_be_refused=not options.varied))
 
     @property
@@ -130,6 +131,9 @@ class Sweep:
                 others = self._applicable(others, first)
                 waiting = [row for row in others if not row.result]
                 self._perform_and_repeat(waiting, jobs)
+                further = plan_further_rows(self._config, [row.result for row in others if row.result])
+                others += [self._row(planned, may_be_refused=True) for planned in further]
+                self._perform_and_repeat([row for row in others if not row.result], jobs)
             else:
                 others = []
         except KeyboardInterrupt:
@@ -276,7 +280,18 @@ class Sweep:
 def _is_decided(series: Series) -> bool:
     """Handle the messages from the runs of a row. Return whether it is over, or its faults have had no effect."""
     has_new_result = series.serve() is not None
+    if has_new_result and _must_kill_more(series):
+        series.options = replace(series.options, runs=series.options.runs + 1)
     return series.is_over or (has_new_result and is_idle(series.report()))
+
+
+def _must_kill_more(series: Series) -> bool:
+    """Return whether a row of kills has passed without hitting each victim, as when each run has another leader."""
+    faults = series.config.faults
+    if faults.kinds != (KILL.name,) or faults.script or series.options.runs >= _MAX_KILL_ROUNDS * len(faults.victims):
+        return False
+    report = series.report()
+    return report.outcome is RunOutcome.ACCEPTED and bool(report.coverage.never_killed)
 
 
 def _as_options(settings: Mapping[str, str]) -> tuple[str, ...]:

@@ -9,11 +9,14 @@ A violated rule does not say whether the faults mattered, or whether the test it
 
 Some of these come from an experiment: a shortened or reordered copy of the log is verified again. If the run file has
 the key `trace`, the violations are in that file of the program, and not in the log, so there is no such experiment.
+
+An accepted run gets only a warning of uncaught exceptions, since no rule may notice that a thread has died.
 """
 
 from collections.abc import Iterator
 from dataclasses import replace
 
+from dscheck.base.wording import counted
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.config.workload import DRIVER
 from dscheck.fault_injection.faults.injector import Injector
@@ -22,7 +25,7 @@ from dscheck.fault_injection.judging import advice
 from dscheck.fault_injection.judging.signs import Signs
 from dscheck.fault_injection.judging.timing import Sign, timing_of
 from dscheck.fault_injection.messages import Violation
-from dscheck.fault_injection.output.excerpts import first_exception, lines_before
+from dscheck.fault_injection.output.excerpts import first_exception, lines_before, uncaught_exceptions
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line, RunLog
 from dscheck.fault_injection.output.stack_traces import StackTrace
 from dscheck.fault_injection.processes.cluster import Cluster
@@ -64,7 +67,7 @@ def explained(
     notes = list(verdict.notes)
     if violations and not config.trace:
         lines = cluster.log.lines()
-        notes += advice.notes_on_log(config, lines, violations)
+        notes += advice.notes_on_log(config, lines, violations, has_stalled=verdict.problem_kind is ProblemKind.STALLED)
         notes += _notes_on_order(config, lines, violations, checks)
     faults = injector.injected()[: verdict.faults_before]
     for resource in cluster.resources:
@@ -73,6 +76,21 @@ def explained(
         restarted = cluster.seen.restarted & advice.suspected_restarts(faults, verdict.timing)
         notes += advice.notes_on_restarts(config.faults, list(map(cluster.folder_of, restarted)))
     return replace(verdict, notes=tuple(notes))
+
+
+def with_uncaught_exceptions(verdict: RunVerdict, config: RunConfig, log: RunLog) -> RunVerdict:
+    """Let an acceptance quote the first uncaught exception of the program, and count the others."""
+    names = [name for name in config.commands if not (config.workload and name == DRIVER)]
+    traces = uncaught_exceptions(log, names)
+    if not traces:
+        return verdict
+    first = traces[0]
+    (message,) = log.quoted([first.message])
+    warning = f"An exception was uncaught in {config.title_of(message.process)}: `{message.text.strip()}`."
+    if len(traces) > 1:
+        warning += f" {counted(len(traces) - 1, 'other')} followed."
+    warning += f' To fail such runs, write fail_on = "{first.uncaught_mark}".'
+    return replace(verdict, warnings=(*verdict.warnings, warning))
 
 
 def with_timing(verdict: RunVerdict, found: list[Sign], signs: Signs, config: RunConfig, log: RunLog) -> RunVerdict:

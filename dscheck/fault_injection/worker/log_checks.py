@@ -24,7 +24,6 @@ from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.traces.run_results import RunOutcome
 
 _FIRST_INTERVAL = 1.0  # seconds; it doubles, so that all checks together cost about twice as much as the last
-_LAST_CHECK_SECONDS = 2.0  # A check starts this long before `--timeout`, so that a recent violation is still found.
 _VARIANT_NAME = ".variant.log"
 
 
@@ -53,16 +52,25 @@ class LogChecks:
                 return None
             self._is_pending = False
             if verification.violations:
-                return self._confirmed()
+                return self.confirmed_violation()
         now = run_clock.true_monotonic()
         if self._next_time is None:
             self._next_time = now + self._interval
         if now >= self._next_time and len(self._cluster.log) > self._checked_lines:
-            last_time = self._job.deadline - _LAST_CHECK_SECONDS
-            self._next_time = min(now + self._interval, last_time if now < last_time else inf)
+            self._next_time = now + self._interval
             self._interval *= 2
             self._request_prefix()
         return None
+
+    def confirmed_violation(self) -> Verification | None:
+        """Save the log and verify it. Return the result if it has an irreparable violation. No early check follows."""
+        self._next_time = inf
+        if self._unreliable_log():
+            return None
+        self._await_pending()
+        self._cluster.log.save()
+        verification = self._verify(VerifyRequest(is_ongoing=True))
+        return verification if verification.violations else None
 
     def verify_log(
         self, fault_times: tuple[tuple[int, int], ...], *, is_at_rest: bool, is_interim: bool = False
@@ -123,15 +131,6 @@ class LogChecks:
         self._is_pending = True
         prefix = cluster.log.prefix(min(unsettled, default=cluster.log.now()))
         self._channel.send(VerifyRequest(is_ongoing=True, prefix=prefix))
-
-    def _confirmed(self) -> Verification | None:
-        """Save the log and verify it again. Return the result if it has a violation. No early check follows."""
-        self._next_time = inf
-        if self._unreliable_log():
-            return None
-        self._cluster.log.save()
-        verification = self._verify(VerifyRequest(is_ongoing=True))
-        return verification if verification.violations else None
 
     def _await_pending(self) -> None:
         if self._is_pending:

@@ -3,7 +3,7 @@
 The phases are these. The names in backticks are keys of the run file; see `config.RunConfig`.
 
     1. Start the services, the nodes and the clients. Await each node's `ready` line, and a first `progress` line,
-       which shows that work succeeds.
+       which shows that work succeeds. Without `progress`, most runs await the first events and a lull instead.
     2. Inject the planned faults, and wait until the nodes have recovered.
     3. Await another `progress` line, kill the clients, and run the command in `finally`.
     4. Wait until the run is *at rest*: no *event*, a line that the user's rules recognize, has come for `rest` seconds.
@@ -13,7 +13,8 @@ A later fault can repair the damage of an earlier one. So before up to two of th
 and, if it has no clients, goes through steps 4 and 5. That is an *interim verification*.
 
 A wait for the program is limited by `patience`. With `[workload]`, dscheck's own clients do the work, and read all keys
-in place of step 4. With `trace`, a file that the program has written is verified instead of the log.
+in place of step 4. With `trace`, a file that the program has written is verified instead of the log. If `--timeout`
+expires, the log is verified as far as it goes.
 
 The function `judge` in `judging.verdicts` weighs the evidence of a run that gets as far as a verification. Whatever
 ends a run earlier, such as the exit of a node or a wait that runs out, raises `RunEnded` with a verdict of its own.
@@ -22,25 +23,25 @@ ends a run earlier, such as the exit of a node or a wait that runs out, raises `
 import time
 from dataclasses import replace
 from math import inf
+from typing import NoReturn
 
 from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.config import FINALLY
 from dscheck.fault_injection.faults.injector import Injector
 from dscheck.fault_injection.faults.kinds import faults_using
-from dscheck.fault_injection.faults.schedule import PlannedFault, plan_faults
-from dscheck.fault_injection.judging.advice import (
-    FLUSH,
-    may_be_settled,
-)
+from dscheck.fault_injection.faults.schedule import PlannedFault, lets_program_settle, plan_faults
+from dscheck.fault_injection.idle_time import run_clock
+from dscheck.fault_injection.judging.advice import FLUSH, may_be_settled
 from dscheck.fault_injection.judging.killed_clients import KilledClients
+from dscheck.fault_injection.judging.rhythm import own_interval
 from dscheck.fault_injection.judging.verdicts import Attempt, Evidence, attempt_of, judge
 from dscheck.fault_injection.messages import Job, RunEnded, Status, Verification
 from dscheck.fault_injection.output.excerpts import last_lines, last_lines_of_all
-from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
-from dscheck.fault_injection.output.run_log import Line
+from dscheck.fault_injection.output.own_lines import OWN_EVENTS, WORKLOAD_ENDS
+from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.processes.reach import require_within_reach
-from dscheck.fault_injection.worker.failures import explained
+from dscheck.fault_injection.worker.failures import explained, with_uncaught_exceptions
 from dscheck.fault_injection.worker.log_checks import LogChecks
 from dscheck.fault_injection.workload.control import WorkloadControl
 from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
@@ -50,10 +51,16 @@ _FAULTLESS_SECONDS = 10.0  # for which a workload works if there are no faults
 _INTERIM_RESTS = 2  # An interim verification is skipped if events still come after this many times `rest`.
 _LONGER_REST = 4  # After a rejection, the events must cease for this many times `rest`.
 _MAX_EXTENSION = 6  # While events still appear, a rejected run goes on for about this many times `patience`.
+_LULL = 0.5  # times `rest`. The program has settled after its first events if no further one comes for so long.
+_MAX_LULL_SECONDS = 2.0
 
 
 class Run:
-    """The phases of a run. A private method may raise `RunEnded`, which `perform` turns into the verdict."""
+    """The phases of a run. A private method may raise `RunEnded`, which `perform` turns into the verdict.
+
+    Attributes:
+        violated_at_timeout: see `Finished`.
+    """
 
     def __init__(self, job: Job, channel: CommandChannel, cluster: Cluster, injector: Injector) -> None:
         self._job = job
@@ -66,7 +73,9 @@ class Run:
         self._killed_clients: KilledClients | None = None
         self._attempts: list[Attempt] = []
         self._has_awaited_work = False
-        self._has_worked_late = False  # The first event came long after the faults.
+        self._checks_early = False  # The log is verified while it grows.
+        self._ready_time = 0  # when all nodes were first ready, in microseconds of the run
+        self.violated_at_timeout: tuple[str, ...] | None = None
         self._last_progress: list[Line] = []  # the lines of `progress` up to a stall
         self.workload = WorkloadControl(job, job.config.workload, cluster) if job.config.workload else None
 
@@ -78,9 +87,13 @@ class Run:
             verdict = end.verdict
             if not self._attempts or verdict.verification is None:  # A verified log stays as its report cites it.
                 self._cluster.log.save()
+        if self.violated_at_timeout is not None:
+            return verdict
         verdict = self._reviewed(verdict)
         if self.workload:
             verdict = self.workload.with_remarks(verdict, self._injector.injected())
+        if verdict.outcome is RunOutcome.ACCEPTED:
+            return with_uncaught_exceptions(verdict, self._config, self._cluster.log)
         if verdict.outcome is not RunOutcome.FAILED:
             return verdict
         violations = () if verdict.verification is None else self._attempts[-1].verification.violations
@@ -88,17 +101,31 @@ class Run:
             verdict, violations, self._last_progress, self._config, self._cluster, self._injector, self._checks
         )
 
+    def event_interval(self) -> float | None:
+        """Return the seconds that the program itself leaves between its events, if its log shows that."""
+        config = self._config
+        first = self._seen.first_activity
+        faults = self._injector.injected()
+        first_wait = None
+        if first and faults and not config.progress and first.time < faults[0].start * MICROSECONDS:
+            first_wait = max(0, first.time - self._ready_time) / MICROSECONDS
+        works_steadily = bool(config.clients or config.workload)
+        return own_interval(self._seen.activity.values(), first_wait, works_steadily=works_steadily)
+
     def _test(self) -> RunVerdict:
         """Go through the five phases."""
         config = self._config
         cluster = self._cluster
-        self._start_processes()
         if not config.trace:
-            cluster.while_waiting = self._stop_at_violation
+            cluster.while_waiting = self._watch
+        self._start_processes()
+        self._checks_early = True
         plan = plan_faults(config.faults, self._job.seed, can_rest=config.can_rest)
         has_built_in_fault = any(fault.kind.name not in config.faults.commands for fault in plan)
         hit_directly = config.faults.victims if has_built_in_fault else ()
         require_within_reach(cluster, hit_directly)
+        if lets_program_settle(config.faults, plan, self._job.seed):
+            self._await_settling()
         for resource in cluster.resources:
             resource.before_faults()
         without_progress = self._inject(plan)
@@ -120,9 +147,8 @@ class Run:
         self._report("coming to rest")
         is_at_rest = self._await_rest(config.rest, time.monotonic())
         if self._await_first_work():
-            self._has_worked_late = bool(plan)
             is_at_rest = self._await_rest(config.rest, time.monotonic())
-        cluster.while_waiting = lambda: None
+        self._checks_early = False
         return self._verdict(is_at_rest, without_progress)
 
     def _report(self, text: str) -> None:
@@ -141,6 +167,7 @@ class Run:
         for name in config.nodes:
             cluster.start(name)
         self._await_ready(list(config.nodes))
+        self._ready_time = cluster.log.now()
         if self.workload:
             self._report("learning the replies")
             self.workload.begin()
@@ -175,6 +202,27 @@ class Run:
             remedy = f"Correct `progress` or the clients, or raise `patience`. If output is buffered, {FLUSH}."
             output = last_lines_of_all(config, self._cluster.log)
             raise RunEnded(RunOutcome.UNKNOWN, problem, remedy, output, ProblemKind.LATE)
+
+    def _await_settling(self) -> None:
+        """Without `progress`, wait for the first events and a lull, so that the faults meet a leader, for example."""
+        config = self._config
+        seen = self._seen
+        if config.progress or not self._is_work_visible():
+            return
+        if config.events.keys() <= {*OWN_EVENTS, *seen.ready_events}:  # No other event can come.
+            return
+        lull = min(_LULL * config.rest, _MAX_LULL_SECONDS)
+        self._report("awaiting the first events")
+
+        def has_settled() -> bool:
+            if seen.first_activity is None:
+                return not self._cluster.running
+            # A start-up repeats an event at most for each peer. Steady work has no lull, and may be over soon.
+            is_working = seen.most_repetitions > len(config.nodes) + 1
+            lacks_leader = seen.leaders.is_expected and seen.leaders.leader() is None
+            return (is_working and not lacks_leader) or self._is_at_rest(lull, 0)
+
+        self._cluster.wait(has_settled, config.patience)
 
     # --- During the faults ---
 
@@ -227,14 +275,14 @@ class Run:
         self._cluster.wait(lambda: is_busy() or self._is_at_rest(rest, start_time))
         if is_busy():
             return False
-        self._cluster.while_waiting = lambda: None
+        self._checks_early = False
         verdict = self._verdict(is_at_rest=True, without_progress=None, is_interim=True)
         if verdict.outcome is RunOutcome.FAILED:
             raise RunEnded.with_verdict(verdict)
         is_decided = not self._attempts[-1].is_rejected
         self._attempts.clear()
         self._cluster.log.resume_draft()
-        self._cluster.while_waiting = self._stop_at_violation
+        self._checks_early = True
         return is_decided
 
     # --- After the faults ---
@@ -281,7 +329,7 @@ class Run:
         self._cluster.end_together(clients)
         if clients:
             end = self._cluster.say(WORKLOAD_ENDS)
-            self._killed_clients = KilledClients(self._config, self._seen, set(clients), end)
+            self._killed_clients = KilledClients(self._config, self._seen, set(clients), end, self._cluster.running)
 
     def _run_final_command(self) -> None:
         config = self._config
@@ -318,9 +366,25 @@ class Run:
 
     # --- Judging ---
 
-    def _stop_at_violation(self) -> None:
-        """End the run if its log so far has a violation that no further line can repair."""
-        if verification := self._checks.irreparable_violation():
+    def _watch(self) -> None:
+        """End the run if its log so far has an irreparable violation, or `--timeout` has expired."""
+        if run_clock.true_monotonic() >= self._job.deadline:
+            self._end_at_timeout()
+        if self._checks_early:
+            self._fail_by(self._checks.irreparable_violation())
+
+    def _end_at_timeout(self) -> NoReturn:
+        """Verify the unfinished log. A violation that later lines could repair is only named."""
+        self._attempts.clear()
+        self._fail_by(self._checks.confirmed_violation())
+        self.violated_at_timeout = ()  # The next verification may be abandoned.
+        verification = self._checks.verify_log((), is_at_rest=False, is_interim=True)
+        self.violated_at_timeout = tuple(dict.fromkeys(violation.rule for violation in verification.violations))
+        raise RunEnded(RunOutcome.UNKNOWN, "the timeout expired")
+
+    def _fail_by(self, verification: Verification | None) -> None:
+        """End the run if there is a verification, whose violations no further line can repair."""
+        if verification:
             self._attempts.append(self._attempt(verification, is_at_rest=False))
             verdict = judge(replace(self._evidence(), may_wait=False))
             assert verdict is not None
@@ -370,6 +434,7 @@ class Run:
         work = self._seen.last_work
         is_work_visible = self._is_work_visible()
         is_work_after_fault = bool(work and faults and cluster.log.quoted([work])[0].line > faults[0].line)
+        first = self._seen.first_activity
         return Evidence(
             tuple(self._attempts),
             may_wait=not config.trace,
@@ -378,7 +443,7 @@ class Run:
             planned_faults=config.faults.count,
             has_worked=work is not None or not is_work_visible,
             works_after_fault=is_work_after_fault or not is_work_visible,
-            has_worked_late=self._has_worked_late,
+            has_worked_late=bool(first and faults and first.time > faults[-1].start * MICROSECONDS),
             has_live_node=any(node in cluster.running for node in config.nodes),
             last_lines=() if work else last_lines_of_all(config, cluster.log),
         )

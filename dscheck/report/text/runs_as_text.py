@@ -89,7 +89,11 @@ def ending_as_text(report: RunReport, style: Style = plain) -> str:
         cause = "The command was interrupted" if report.interrupted else "The timeout expired"
         missing = report.planned - len(report.runs)
         lines += _remarks("note", [f"{cause} before {missing} of {counted(report.planned, 'run')} ended."], style)
-        lines += (_field("log", f"{run.log}  ({run.status})", style) for run in report.abandoned)
+        for run in report.abandoned:
+            lines.append(_field("log", f"{run.log}  ({run.status})", style))
+            if run.violated_rules:
+                rules = ", ".join(f"`{rule}`" for rule in run.violated_rules)
+                lines += _remarks("warning", [f"That log violates {rules}, unless later lines repair it."], style)
     lines.append(summary_of_runs(report))
     return "\n".join(lines) + "\n"
 

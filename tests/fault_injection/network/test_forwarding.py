@@ -100,7 +100,7 @@ def networks(monkeypatch):
     process._connection, process._problem = Mock(), None
     for name in ("enter_new_place", "open_network", "require_socket_tables", "reserve_ports"):
         monkeypatch.setattr(node_networks, name, Mock())
-    monkeypatch.setattr(node_networks, "SocketTable", lambda: Mock(listeners=list))
+    monkeypatch.setattr(node_networks, "SocketTable", lambda: Mock(listeners=list, bound_only=list))
     monkeypatch.setattr(node_networks, "SwitchProcess", lambda *_: process)
     monkeypatch.setattr(node_networks, "_WATCH_SECONDS_PER_PLACE", 0)
     monkeypatch.setattr(node_networks.NodeNetworks, "entered", staticmethod(nullcontext))
@@ -129,7 +129,7 @@ def test_switch_that_has_failed_once_ends_the_run(networks, failure):
     ("protocol", "group_ports", "is_refused"), [(TCP, {80}, True), (UDP, {81}, True), (UDP, {80}, False)]
 )
 def test_only_a_port_for_broadcasts_may_be_shared(networks, monkeypatch, protocol, group_ports, is_refused):
-    table = Mock(listeners=lambda: [Listener(protocol, ip_address("127.0.0.1"), 80)])
+    table = Mock(listeners=lambda: [Listener(protocol, ip_address("127.0.0.1"), 80)], bound_only=list)
     monkeypatch.setattr("dscheck.fault_injection.network.node_networks.SocketTable", lambda: table)
     networks._switch._connection.recv = lambda: group_ports
     resource = object.__new__(Networks)
@@ -138,6 +138,14 @@ def test_only_a_port_for_broadcasts_may_be_shared(networks, monkeypatch, protoco
     with pytest.raises(RunEnded) if is_refused else nullcontext():
         resource.review(RunVerdict(RunOutcome.ACCEPTED), ())
     assert (resource.suspicion() is not None) == is_refused
+
+
+def test_port_that_is_only_bound_in_two_places_is_noticed(networks, monkeypatch):
+    table = Mock(listeners=list, bound_only=lambda: [Listener(TCP, ip_address("127.0.0.1"), 80)])
+    monkeypatch.setattr("dscheck.fault_injection.network.node_networks.SocketTable", lambda: table)
+    networks._switch._connection.recv = set
+    networks.require_working()
+    assert networks.separated_name() == "TCP port 80"
 
 
 @pytest.mark.parametrize(("owners", "is_shared"), [("11", False), ("12", True)])

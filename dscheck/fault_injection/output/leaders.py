@@ -1,0 +1,101 @@
+"""Guesses from the events of a program which node leads, so that the faults of `dscheck run` can hit that one.
+
+A failover is tested only by a fault of the leader. The rule file shows who that is in one of two ways:
+
+    event wins = "node {node} wins" as "role=leader"     the latest node to declare that role
+    event view = "node {node} follows {leader}"          the node that most processes name in one field
+
+The guess only chooses a victim, and never enters a verdict.
+"""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Mapping
+
+from dscheck.fault_injection.output.event_values import value_of
+from dscheck.language.rules.templates import Template
+from dscheck.traces.events.role_names import LEADER_WORDS, is_leader
+
+_ROLE = "role"
+# Nodes are often numbered, and these fields then have the same values as their names.
+_COUNTER = re.compile(
+    r"(?:\w*_)?(?:term|epoch|round|view|ballot|index|height|slot|seq|number|count|version|clock|ts|time|value|key|id)"
+)
+_NUMBER_AT_END = re.compile(r"\d+\Z")
+
+
+class Leaders:
+    """What the running processes have last said about their leader.
+
+    Args:
+        nodes: the names of all nodes.
+        templates: those of all events.
+
+    Attributes:
+        is_expected: the rule file has a role, or a field with a name such as `leader`.
+    """
+
+    def __init__(self, nodes: Collection[str], templates: Iterable[Template]) -> None:
+        self._nodes = nodes
+        self._claimant: str | None = None
+        self._votes: defaultdict[str, dict[str, str]] = defaultdict(dict)  # by field, the node that each process names
+        self._leader_fields: dict[str, str] = {}  # by event
+        self.is_expected = False
+        for template in templates:
+            for name in template.exact.groupindex:
+                if _is_about_leader(name):
+                    self._leader_fields[template.event] = name
+            self.is_expected |= _has_role(template) or bool(self._leader_fields)
+
+    def add(self, printer: str, template: Template, captures: Mapping[str, str]) -> None:
+        """Note that the process `printer` has printed an event with these values."""
+        subject = self._node_named(captures.get("node", printer)) or printer
+        if role := value_of(_ROLE, template, captures):
+            if is_leader(role) and subject in self._nodes:
+                self._claimant = subject
+            elif subject == self._claimant:
+                self._claimant = None
+        values = {name: value for name, value in captures.items() if name != "node"}
+        if field := self._leader_fields.get(template.event):  # `becomes the leader` lacks the field of `follows`.
+            values.setdefault(field, subject)
+        for field, value in values.items():
+            node = self._node_named(value)
+            if node and (_is_about_leader(field) or not _COUNTER.fullmatch(field)):
+                self._votes[field][printer] = node
+            else:
+                self._votes[field].pop(printer, None)
+
+    def forget(self, name: str) -> None:
+        """Discard what a process has said, since it starts again."""
+        if name == self._claimant:
+            self._claimant = None
+        for votes in self._votes.values():
+            votes.pop(name, None)
+
+    def leader(self) -> str | None:
+        """Return the node that seems to lead, or None."""
+        if self._claimant:
+            return self._claimant
+        candidates = []
+        for field, votes in self._votes.items():
+            for node, count in Counter(votes.values()).items():
+                if 2 * count > len(votes):
+                    candidates.append((_is_about_leader(field), count, node))
+        return max(candidates)[-1] if candidates else None
+
+    def _node_named(self, value: str) -> str | None:
+        """Return the node with this name. As with `as_node` in a rule, 3 stands for node3, and the reverse."""
+        if value in self._nodes:
+            return value
+        if value.isdecimal():
+            return next((node for node in self._nodes if _NUMBER_AT_END.findall(node) == [value]), None)
+        number = value.lower().removeprefix("node").lstrip("-_")
+        return number if number in self._nodes else None
+
+
+def _is_about_leader(field: str) -> bool:
+    return any(word in field.lower() for word in LEADER_WORDS)
+
+
+def _has_role(template: Template) -> bool:
+    return _ROLE in template.exact.groupindex or any(field.key == _ROLE for field in template.fields)

@@ -1,0 +1,156 @@
+"""Faults meet a settled program, its leader and each other, and a report says what the log shows. Time is simulated."""
+
+from itertools import pairwise
+
+import pytest
+
+from dscheck.fault_injection.judging.coverage import coverage_of
+from dscheck.fault_injection.judging.rhythm import own_interval
+from dscheck.fault_injection.judging.verdicts import BEFORE_FIRST_EVENT
+from dscheck.fault_injection.worker.failures import with_uncaught_exceptions
+from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict
+from tests.support.fixtures.run_files import RULES, config_of, needs_linux
+from tests.support.fixtures.scripted_runs import ScriptedRun
+from tests.support.fixtures.simulated_clusters import Simulation
+
+pytestmark = needs_linux
+
+WITH_VIEWS = RULES + 'optional event view = "follows {leader}"\noptional event view = "becomes the leader"\n'
+KILL = {"kinds": ["kill"]}
+PAUSE = {"kinds": ["pause"]}
+
+
+@pytest.fixture
+def simulation(tmp_path_factory, monkeypatch):
+    def simulation(nodes, faults, seed=1, timeout=60, **keys):
+        folder = tmp_path_factory.mktemp("run")
+        keys = {"rules": WITH_VIEWS, "rest": "400ms", "patience": "3s"} | keys
+        config = config_of(folder, nodes=dict(zip("123", nodes, strict=False)), faults=faults, **keys)
+        return Simulation(config, folder, monkeypatch, timeout, seed)
+
+    return simulation
+
+
+LATE = "ready; sleep 1; works; sleep 0.1; works"
+STARTS = {
+    "awaits the events and a lull": (LATE, PAUSE, 1, {}, 1.3),
+    "hits the start-up": (LATE, PAUSE, 3, {}, 0),
+    "a single kill never does": (LATE, KILL, 3, {}, 1.3),
+    "a start line is no event": (f"node 1 starts up; {LATE}", PAUSE, 1, {}, 1.3),
+    "nor is the ready line": ("gets 0; sleep 1; works", PAUSE, 1, {"ready": "gets"}, 1.2),
+    "steady work has no lull": ("ready; every 0.1 works", PAUSE, 1, {"rules": RULES}, 0.2),
+    "but may precede the election": ("ready; every 0.1 works", PAUSE, 1, {}, 3),
+    "a script may await one line": (LATE, {"script": ["pause of 1 after works"]}, 1, {}, 1),
+}
+
+
+@pytest.mark.parametrize(("node", "faults", "seed", "keys", "second"), STARTS.values(), ids=STARTS)
+def test_first_fault_meets_a_settled_program(simulation, node, faults, seed, keys, second):
+    verdict, (fault,) = simulation([node], faults, seed, **keys).perform()
+    assert fault.start == pytest.approx(second, abs=0.09)
+    assert (BEFORE_FIRST_EVENT in verdict.warnings) is (second == 0)
+
+
+def test_leader_is_killed_first_and_then_each_other_node(simulation):
+    nodes = ["follows 2; ready", "becomes the leader; ready", "follows 2; ready"]
+    assert [simulation(nodes, KILL, seed).perform()[1][0].victim for seed in (1, 2, 3)] == ["2", "1", "3"]
+
+
+def test_leader_gets_more_temporary_faults_than_the_others(simulation):
+    _, faults = simulation(["follows 3; ready"] * 3, PAUSE | {"count": 60, "after": []}).perform()
+    assert sum(fault.victim == "3" for fault in faults) > 0.45 * len(faults)
+
+
+LEADER_RULES = """\
+optional event view = "follows {leader}"
+optional event votes = "votes for {candidate} in term {term}"
+optional event beats = "beats in round {round}"
+optional event wins = "has won" as "role=leader"
+optional event loses = "has lost" as "role=follower"
+rule some: len(view) >= 0
+"""
+
+
+@pytest.mark.parametrize(
+    ("lines", "leader"),
+    [
+        ("n1 follows n3; n2 follows 3; n3 follows n1", "n3"),
+        ("n1 follows n1; n2 follows n2", None),
+        ("n1 follows n3; n1 follows nobody", None),
+        ("n1 votes for 2 in term 3; n3 votes for 2 in term 3", "n2"),
+        ("n1 beats in round 2", None),
+        ("n1 has won; n2 has won; n1 has lost", "n2"),
+        ("n1 has won; n1 has lost", None),
+    ],
+)
+def test_events_name_the_leader(tmp_path, lines, leader):
+    run = ScriptedRun(tmp_path, LEADER_RULES, nodes=dict.fromkeys(("n1", "n2", "n3"), "true"))
+    run.add(*(f"1 {line}" for line in lines.split("; ")))
+    assert run.seen.leaders.leader() == leader
+
+
+def test_two_faults_meet_if_max_down_allows_it(simulation):
+    faults = PAUSE | {"count": 12, "max_down": 2, "gap": "3s", "length": "200ms", "after": []}
+    _, injected = simulation(["works; ready"] * 3, faults).perform()
+    waits = [second.start - first.end for first, second in pairwise(injected)][::2]
+    assert min(waits) < 0 < max(waits) < 0.05
+
+
+@pytest.mark.parametrize(
+    ("node", "outcome", "violated"),
+    [
+        ("ready; sleep 0.3; goes wrong", RunOutcome.FAILED, None),
+        ("ready; asks for 1", RunOutcome.UNKNOWN, ("served",)),
+        ("ready; works", RunOutcome.UNKNOWN, ()),
+    ],
+)
+def test_unfinished_log_is_verified_at_the_timeout(simulation, node, outcome, violated):
+    run = simulation([node], PAUSE, timeout=0.5, rest="1h")
+    verdict, _ = run.perform()
+    assert (verdict.outcome, run.run.violated_at_timeout) == (outcome, violated)
+
+
+@pytest.mark.parametrize(
+    ("node", "advice"), [("ready; every 2 works", "faults.length=8s"), ("ready; every 0.5 works", None)]
+)
+def test_pass_says_if_the_faults_were_too_short(simulation, tmp_path, node, advice):
+    unnoticed = {"kinds": ["cut"], "commands": {"cut": ["exit 0", "exit 0"]}}
+    faults = unnoticed | {"count": 6, "gap": "4s", "length": "10ms", "after": []}
+    run = simulation([node], faults, rules=RULES)
+    verdict, injected = run.perform()
+    result = RunResult(1, 1, verdict, injected, event_interval=round(run.run.event_interval(), 1))
+    warnings = coverage_of(config_of(tmp_path, faults=faults), [result]).warnings
+    assert [advice in text for text in warnings] == ([True] if advice else [])
+
+
+@pytest.mark.parametrize(
+    ("seconds", "first_wait", "has_clients", "interval"),
+    [
+        ([0, 5, 10, 15], None, False, 5),
+        ([0, 2, 9, 13], None, False, None),
+        ([0, 2, 9, 13], None, True, 4),
+        ([0, 2, 9, 13], 3, False, 3),
+        ([0], 6, False, 6),
+    ],
+)
+def test_events_that_only_faults_cause_show_no_interval(seconds, first_wait, has_clients, interval):
+    times = [second * 10**6 for second in seconds]
+    assert own_interval([times], first_wait, works_steadily=has_clients) == interval
+
+
+@pytest.mark.parametrize(("heading", "count"), [("Exception in thread Thread-1:", 1), ("cannot connect", 0)])
+def test_pass_quotes_an_uncaught_exception(tmp_path, heading, count):
+    run = ScriptedRun(tmp_path)
+    for error in ("ValueError: late", "KeyError: 2"):
+        trace = [
+            heading,
+            "Traceback (most recent call last):",
+            '  File "node.py", line 3, in beat',
+            "    beat()",
+            error,
+        ]
+        run.add(*(f"1 1 {text}" for text in trace))
+    warnings = with_uncaught_exceptions(RunVerdict(RunOutcome.ACCEPTED), run.config, run.log).warnings
+    assert [all(word in text for word in ("ValueError: late", "1 other", "fail_on")) for text in warnings] == [
+        True
+    ] * count
