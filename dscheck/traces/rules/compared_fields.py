@@ -1,9 +1,19 @@
 """Finds out what the rules do with each field: which fields and strings they compare it with."""
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
-from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, Field, Operation, Quantified, RuleFile, Term, Value
+from dscheck.language.rules.terms import (
+    ALL_EVENTS,
+    ALL_LINES,
+    Field,
+    Operation,
+    Quantified,
+    RuleFile,
+    Term,
+    Value,
+    subterms,
+)
 from dscheck.traces.rules.node_aliases import Column
 
 
@@ -57,6 +67,23 @@ class Comparisons:
         over = field.variable.over
         events = {over, *self._events} if over in (ALL_EVENTS, ALL_LINES) else {over}
         return [(event, field.name) for event in events]
+
+    def favouring(self, formula: Term, *, truth: bool) -> Iterator[Column]:
+        """Yield the columns with an equality that, by becoming true, may give a formula some truth value."""
+        match formula:
+            case Operation("==", (Field() | Value(), Field() | Value())) if not truth:
+                pass
+            case Operation("not", (operand,)):
+                yield from self.favouring(operand, truth=not truth)
+            case Operation("and", operands):
+                for operand in operands:
+                    yield from self.favouring(operand, truth=truth)
+            case Quantified("exists", _, condition):
+                yield from self.favouring(condition, truth=truth)
+            case _:
+                for term in subterms(formula):
+                    if isinstance(term, Field):
+                        yield from self._columns(term)
 
     def equate(self, some: list[Column], others: list[Column]) -> None:
         """Record that each of some columns is compared with each of the others."""

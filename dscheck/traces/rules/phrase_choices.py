@@ -64,6 +64,7 @@ class PhraseChoices:
         self._values = cache(self._count_values)
         self._known = cache(self._known_values)
         self._by_plain_spelling = cache(self._index_plain_spellings)
+        self._first_values = cache(self._index_first_values)
         self._possible = cache(self._count_possible_values)
         self._comparisons = Comparisons(rules, rules.terms())
         # A built-in check may compare any fields that `as` declares, such as what is written with what is read.
@@ -73,11 +74,16 @@ class PhraseChoices:
         kept = {(template.text, text): self._with_own_marks(template, text) for template, text in marked}
         self.settled = PhraseReading(marks={key: value for key, value in kept.items() if value})
 
-    def of(self, rule: str | None) -> list[Choice]:
-        """Return the questions that may matter to a rule, or to a built-in check for None."""
+    def of(self, rule: str | None, *, is_accepted: bool) -> list[Choice]:
+        """Return the questions that may change the verdict of a rule, or of a built-in check for None."""
         claims = self._rules.rules[rule] if rule else ()
         comparisons = Comparisons(self._rules, (term for claim in claims for term in terms_of(claim)))
         choices = list(self._general_choices)
+        if not choices and not self.settled.marks:
+            # The columns in which it may overturn the verdict if two values cease to be equal.
+            fragile = {one for claim in claims for one in comparisons.favouring(claim.violation, truth=not is_accepted)}
+            if all(self._only_loses_equalities(split, comparisons, fragile) for _, split in self._splits.values()):
+                return []
         for key, (place, split) in self._splits.items():
             effects: dict[Hashable, int] = {}
             for number, captures in enumerate(split.captures):
@@ -243,6 +249,44 @@ class PhraseChoices:
                 effect.append(tuple(part in value for part in comparisons.substrings[column]))
         return tuple(effect)
 
+    def _only_loses_equalities(self, split: OpenSplit, comparisons: Comparisons, fragile: set[Column]) -> bool:
+        """Return whether the other splits of a message can only make values differ, and that is harmless.
+
+        If no job runs twice in `ran send mail, took 3 ms,`, none does when the jobs include `took 3 ms`.
+        """
+        template = split.template
+        first, *others = split.captures
+        for name in template.exact.groupindex:
+            column = (template.event, name)
+            values = {captures[name] for captures in others} - {first[name]}
+            is_seen_otherwise = column in comparisons.computed or comparisons.substrings[column]
+            if values and (name in read_captures(template, ()) or column in fragile or is_seen_otherwise):
+                return False
+            for code in map(self._loose_code, values):
+                if code in map(self._loose_code, comparisons.strings[column]):
+                    return False
+                for other in comparisons.partners[column]:
+                    if not self._first_values(other).get(code, set()) <= {first[name]}:
+                        return False
+        return True
+
+    def _index_first_values(self, column: Column) -> dict[int, set[str]]:
+        """Return for each loose code the values, in the first reading, of the events that may have it in a column."""
+        found: defaultdict[int, set[str]] = defaultdict(set)
+        for value in self._values(column):
+            found[self._loose_code(value)].add(value)
+        for first, *others in self._split_values(column):
+            for value in others:
+                found[self._loose_code(value)].add(first)
+        return found
+
+    def _split_values(self, column: Column) -> Iterator[list[str]]:
+        """Yield, for each message that can be split in several ways, the values that these give to a column."""
+        event, name = column
+        for _, split in self._splits.values():
+            if split.template.event == event and name in split.captures[0]:
+                yield [captures[name] for captures in split.captures]
+
     def _may_equal(self, column: Column, value: str, comparisons: Comparisons) -> bool:
         """Return whether a value of a split may equal what its column is compared with, in any reading."""
         code = self._loose_code(value)
@@ -259,11 +303,9 @@ class PhraseChoices:
         counts: Counter[int] = Counter()
         for value, number in self._values(column).items():
             counts[self._loose_code(value)] += number
-        event, name = column
-        for _, split in self._splits.values():
-            if split.template.event == event and name in split.captures[0]:
-                first, *others = (self._loose_code(captures[name]) for captures in split.captures)
-                counts.update({*others} - {first})
+        for values in self._split_values(column):
+            first, *others = map(self._loose_code, values)
+            counts.update({*others} - {first})
         return counts
 
     def _loose_code(self, value: str) -> int:

@@ -33,13 +33,18 @@ _NOT_READ_AGAIN = Doubt(
 )
 
 
+def has_open_phrases(context: PassContext) -> bool:
+    """Return whether some line that was read leaves the value of a phrase open."""
+    return context.rules is not None and context.rules.reader.phrases.has_questions
+
+
 def decide_by_each_reading(
     context: PassContext, trace: Trace, file: str, sources: Sequence[str | Trace], *, is_trial: bool
 ) -> TraceResult:
     """Decide a run. The arguments are those of `decide_by_each_time`."""
     options = context.inputs.reading
     decide_as_read = partial(decide_by_each_time, context, trace, file, sources, options, is_trial=is_trial)
-    if context.rules is None or not context.rules.reader.phrases.has_questions:
+    if context.rules is None or not has_open_phrases(context):
         return decide_as_read()
     with context.supervisor.limits.enforced():
         choices = context.rules.phrase_choices(trace, file)
@@ -64,7 +69,8 @@ def decide_by_each_reading(
         if not _is_verdict(finding):
             continue
         with context.supervisor.limits.enforced():
-            own = choices.of(finding.check if is_of_rule(finding) else None)
+            rule = finding.check if is_of_rule(finding) else None
+            own = choices.of(rule, is_accepted=finding.outcome is TraceOutcome.ACCEPTED)
         if len(list(islice(_combinations(own), limit))) < limit:
             findings[at] = _confirmed(finding, own, decided)
         else:

@@ -19,6 +19,7 @@ from dscheck.verification.runner.delimited_runs import (
     with_possible_runs,
     without_idle_checks,
 )
+from dscheck.verification.runner.each_reading import decide_by_each_reading, has_open_phrases
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
 from dscheck.verification.runner.inputs import Inputs
 from dscheck.verification.runner.pass_context import PassContext
@@ -45,7 +46,11 @@ def _decide_in_file(context: PassContext, file: str, runs: dict[str, PossibleRun
     reading = context.inputs.reading.with_run(among_others=False).with_part(possible_runs=tuple(runs.values()))
     for trace in context.inputs.read(file, reading):
         try:
-            decided.append((runs[trace.name], context.decider.decide(trace, file)))
+            if has_open_phrases(context):
+                result = decide_by_each_reading(context, trace, file, [file], is_trial=True)
+            else:
+                result = context.decider.decide(trace, file)
+            decided.append((runs[trace.name], result))
         except TraceError as error:
             context.supervisor.report_unreadable(error)
 

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.suites import PossibleRun
 from dscheck.traces.logs.runs import Part
 from dscheck.traces.logs.runs.grouping import Runs, files_of, name_of, raised, with_empty_rotations
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -74,9 +75,23 @@ class Rereader:
 
     def _part_again(self, trace: Trace, reading: ReadOptions) -> Trace | None:
         """Return one run of a delimited log, which is read again only once for all its runs."""
+        if reading.needs.phrases and trace.edges.line_numbers is not None:
+            return self._part_alone(trace, reading)
         key = (trace.execution_of, reading)
         if key not in self._latest_parts:
             log = [file for file in reading.run.files if file == trace.execution_of]
             runs = self.runs_in(log, reading, merge=False)
             self._latest_parts = {key: {run.trace.name: run.trace for run in runs}}
         return self._latest_parts[key].get(trace.name)
+
+    def _part_alone(self, trace: Trace, reading: ReadOptions) -> Trace | None:
+        """Read only the lines of one run of a delimited log, with options that no other run shares."""
+        edges = trace.edges
+        assert edges.line_numbers is not None
+        own = PossibleRun(trace.name, edges.line_numbers, test="")
+        runs = self.runs_in([trace.execution_of], reading.with_part(possible_runs=(own,)), merge=False)
+        if len(runs) != 1:
+            return None
+        again = runs[0].trace
+        in_suite = replace(again.edges, suite=edges.suite, has_parallel_tests=edges.has_parallel_tests)
+        return replace(again, edges=in_suite)

@@ -1,9 +1,11 @@
 """One set of answers to the questions that a log leaves open about its *phrases*, the captures such as `{job...}`."""
 
 from collections.abc import Mapping
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
-from dscheck.traces.events.event import NOTHING, Place
+from dscheck.traces.events.event import Place
+
+_NONE: Mapping[Any, Any] = {}
 
 
 class PhraseReading(NamedTuple):
@@ -17,10 +19,10 @@ class PhraseReading(NamedTuple):
         omits_split_lines: a line that can be split in several ways is no event, but raises a doubt.
     """
 
-    marks: Mapping[tuple[str, str], str] = NOTHING
-    spaces: Mapping[tuple[str, str, str], str] = NOTHING
-    splits: Mapping[tuple[str, str], int] = NOTHING
-    continued: Mapping[tuple[Place, str], str] = NOTHING
+    marks: Mapping[tuple[str, str], str] = _NONE
+    spaces: Mapping[tuple[str, str, str], str] = _NONE
+    splits: Mapping[tuple[str, str], int] = _NONE
+    continued: Mapping[tuple[Place, str], str] = _NONE
     omits_split_lines: bool = False
 
     def __hash__(self) -> int:

@@ -211,6 +211,8 @@ class RuleReader:
                     found.examples.setdefault(entry.texts[0].translate(VARYING), entry.texts[0])
                 self.phrases.end_entry()
         found.skipped.settle()
+        if options.needs.phrases and isinstance(source, LogPart):  # All runs keep sharing the lines of their file.
+            return found
         is_applied = found.reader.has_stated_text or found.event_count > 0  # Other lines may only have been counted.
         if options.mapping and is_applied:
             self._mappings.append(found.reader.mapping)

@@ -229,13 +229,37 @@ def test_built_in_check_sees_each_reading(tmp_path, log, expected):
     assert verified(tmp_path, rules, others.replace("@3", f"{log} ; @3"), complete=True).outcome == expected
 
 
-@pytest.mark.parametrize("seed", range(12))
-def test_verdict_is_that_of_every_combination_of_splits(tmp_path, seed):
-    random = Random(seed)
-    lines = [random.choices("abcdef", k=random.randint(2, 3)) for _ in range(3)]
-    lines = list(dict.fromkeys(map(tuple, lines)))
-    workers = product(*(line[1:] for line in lines))
-    verdicts = {"accepted" if len(set(own)) == len(own) else "rejected" for own in workers}
-    log = " ; ".join(f"@1 ran {' on '.join(line)}" for line in lines)
-    found = verdict(verified(tmp_path, f'event ran = "ran {{_...}} on {{job}}"\n{ONCE}', log))
-    assert found == (verdicts.pop() if len(verdicts) == 1 else "unreadable")
+FORMULAS = {
+    ONCE: lambda workers: len(set(workers)) == len(workers),
+    SAME: lambda workers: len(set(workers)) == 1,
+    'rule r: forall r in ran: r.job != "a"': lambda workers: "a" not in workers,
+    'rule r: exists r in ran: r.job == "a"': lambda workers: "a" in workers,
+    "rule r: len({r.job for r in ran}) == 2": lambda workers: len(set(workers)) == 2,
+}
+
+
+@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 200), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("rule", FORMULAS)
+def test_verdict_is_that_of_every_combination_of_splits(tmp_path, rule, seeds):
+    for seed in seeds:
+        random = Random(seed)
+        words = random.choice(["ab", "abcdef"])
+        lines = [(f"j{number}", *random.choices(words, k=random.randint(1, 2))) for number in range(3)]
+        holds = set(map(FORMULAS[rule], product(*(line[1:] for line in lines))))
+        expected = "unreadable" if len(holds) == 2 else "accepted" if True in holds else "rejected"
+        log = " ; ".join(f"@1 ran {' on '.join(line)}" for line in lines)
+        assert verdict(verified(tmp_path, f'event ran = "ran {{_...}} on {{job}}"\n{rule}', log)) == expected, log
+
+
+@pytest.mark.parametrize(("days", "expected"), [(20, "accepted"), (19, "unreadable")])
+def test_many_split_lines_are_accepted_if_longer_values_only_differ_more(tmp_path, days, expected):
+    rules = f'event ran = "day {{day}} ran {{job...}},"\n{ONCE} or a.day != b.day'
+    log = " ; ".join(f"@1 day {at // 2 % days} ran job {at % 2}, took {at} ms, w1" for at in range(40))
+    assert verdict(verified(tmp_path, rules, log)) == expected
+
+
+def test_each_run_of_a_delimited_log_keeps_its_own_marks(tmp_path):
+    runs = {"A": "a!", "A/b": "a", "C": "c"}
+    log = " ; ".join(f"=== RUN Test{name} ; @1 cancelled {job} for ann ; @2 ran a!" for name, job in runs.items())
+    report = verified(tmp_path, NEVER_RUNS, log, delimiter="=== RUN")
+    assert [trace.outcome for trace in report.traces] == ["rejected", "rejected", "accepted"]
