@@ -1,9 +1,11 @@
 """Which checks and rows are repeated, and what remains of those that a worker has not finished."""
 
+import pickle
 from dataclasses import replace
 
 import pytest
 
+from dscheck.base.limits import SearchEnd
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.base.progress import Progress, quiet
 from dscheck.base.source import SourceFile
@@ -12,13 +14,15 @@ from dscheck.model_checking.pipeline.pool.tasks import Place, Usage
 from dscheck.model_checking.pipeline.spec_file import FileJob
 from dscheck.model_checking.pipeline.sweeps.row_tasks import RowSearcher, RowTask, could_finish_alone
 from dscheck.model_checking.pipeline.sweeps.tables import plan_table
+from dscheck.model_checking.verdicts.expectations import end_text
+from dscheck.results.marked_text import concatenate
 from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_UNKNOWN, Outcome, Report
 from tests.support.fixtures.pool import turns
 
 SOURCE = SourceFile("turns.dsc", turns(1))
 TIMED = CheckOptions(limits=Limits(timeout=60))
 ON_CLUSTER = CheckOptions(native=NativeOptions(cluster="local:2"))
-MEMORY = "stopped at the memory limit"
+MEMORY = end_text(SearchEnd.MAX_MEMORY, Limits())
 
 
 def here(task, *, is_stopped=False):
@@ -48,6 +52,9 @@ def exit_code(file):
         (TIMED, "stopped at the limit of 5 states", 1, 2, []),
         (TIMED, MEMORY, 1, 2, []),
         (ON_CLUSTER, MEMORY, 1, 1, [Place.PARENT]),
+        (ON_CLUSTER, concatenate("safe is violated in 9 steps; ", MEMORY), 1, 1, [Place.PARENT]),
+        (ON_CLUSTER, pickle.loads(pickle.dumps(MEMORY)), 1, 1, [Place.PARENT]),  # as it comes from a worker
+        (ON_CLUSTER, "the memory limit is only mentioned", 1, 1, []),
         (ON_CLUSTER, "stopped at the limit of 5 states", 1, 2, []),
     ],
 )
