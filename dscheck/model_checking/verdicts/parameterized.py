@@ -37,6 +37,7 @@ from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.verdicts.check_results import VACUITY, result_of, skipped_result
 from dscheck.model_checking.verdicts.expectations import awaited, evaluate_expectation, expected_property
 from dscheck.model_checking.verdicts.partner_checks import ViolatedCheck, with_contrasts
+from dscheck.results.marked_text import concatenate
 from dscheck.results.verdict import CheckResult, Outcome
 
 LONGEST = 120.0  # CPU seconds to look for a proof where no limit is given
@@ -166,7 +167,9 @@ class _Check:
             if not (self._options.verdicts_only or (self._options.is_brief and result.met)):
                 with explaining():
                     result = with_contrasts(self._instance(system), result, tuple(exploration.violations.values()))
-            return replace(result, reason=f"{result.reason} with {instance}", warnings=(), notes=tuple(self._notes))
+            return replace(
+                result, reason=concatenate(result.reason, f" with {instance}"), warnings=(), notes=tuple(self._notes)
+            )
         every = " and ".join(f"every {name} from {least}" for name, least in self._least.items())
         routine = [f"the statistics count {how_much} states with {instance}"]
         notes = [*self._notes, *routine]
