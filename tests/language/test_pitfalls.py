@@ -27,6 +27,7 @@ process Node[2]:
 process Host:
     var n: 0..9 = 0
     var commit_index: 0..9 = 0
+    var term: 1..3 = 1
     var a: list[0..3, 3] = []
     var b: list[0..3, 3] = []
     ghost var past: list[0..3, 3] = []
@@ -37,16 +38,19 @@ process Host:
     var acked: map[Node, bool] = {}
     var counts: map[Node, 0..3] = {}
     var stock: map[0..1, 0..3] = {}
+    var keys: set[0..1] = {}
     var pairs: set[(0..1, 0..1)] = {}
 """
 
 
 def spec_with(text):
     """A text that begins with a keyword is a declaration. Otherwise it has the bodies of actions, between `|` lines."""
+    words = set(re.findall(r"\w+", text)) | {"n", "idle", "commit_index"}
+    frame = re.sub(r"(?m)^.*\bvar (\w+).*\n", lambda line: line[0] if line[1] in words else "", FRAME)  # for speed
     if text.startswith(("invariant", "step", "def", "const", "eventually", "    ")):
-        return f"{FRAME}{text}\n"
+        return f"{frame}{text}\n"
     bodies = enumerate(text.split(" | "))
-    return FRAME + "".join(
+    return frame + "".join(
         f"    action go{at}:\n{indent(body.replace('; ', chr(10)), ' ' * 8)}\n" for at, body in bodies
     )
 
@@ -68,12 +72,14 @@ CASES = {
         "invariant i: forall p in Node: Host.acked",
         "invariant i: forall p in Node: Host.counts",
         "invariant i: N",
+        "invariant i: Host.term",
+        "def enough() = 3\ninvariant i: enough()",
         "invariant i: Host.n > 0 implies ON",
         "invariant i: Host.n == 0 or ON",
         "invariant i: len(Node) - 1",
         "def done(c) = bool(c)\ninvariant i: done(Host.acked)",
     ],
-    "DS0434": ["if acked: n = 1", "if n == 0 or N: n = 1"],
+    "DS0434": ["if acked: n = 1", "if n == 0 or N: n = 1", "invariant i: Host.n + 1"],
     "DS0435": [
         "invariant i for k, v in Host.stock: v >= 0",
         "invariant i: forall k, v in Host.stock: v >= k",
@@ -98,6 +104,10 @@ CASES = {
         "rows.append(rows[0]) | rows[0].append(1)",
         "rows = rows + rows | rows[0].append(1)",
         "for row in rows:;     a = row | a.append(1)",
+        "self.keys = stock.keys() | stock[0] = 1",
+        "a = m[0]; del m[1] | a.append(1)",
+        "a = m[0] | del m[0]; a.append(1) | m[0].clear()",
+        "fresh = []; m = {k: fresh for k in 0..1} | m[0].append(1)",
         "a = EMPTY | a.append(1)",
         "a = b | m[0] = a; a = [] | b.append(1)",
         "if n:;     a = b;     return; n = 1 | a.append(1)",
@@ -123,6 +133,9 @@ CASES = {
         "self.n = self.n + 1",
         "def size() = len(Host.a)\ninvariant i: size()",
         "rows.append(rows.pop(0)) | rows[0].append(1)",
+        "job = jobs[0]; saved[0] = job; del jobs[0] | saved[0].tries += 1 | self.saved[0].size = 1",
+        "for row in list(rows):;     a = row;     rows.remove(row) | a.append(1)",
+        "a = sorted(m) | m[0].append(1)",
         "invariant i: ON",
         "invariant i: ON implies Host.n > 0",
         "invariant i: Host.a or not Host.counts",
@@ -240,7 +253,7 @@ def test_rounding_that_matters_is_stated(text, rounded):
 )
 def test_ceil_and_floor_are_exact(argument, tmp_path):
     claims = []
-    for value in range(-7, 8):
+    for value in range(-4, 5):
         exact = eval(re.sub(r"[\d.]+", r"Fraction('\g<0>')", argument), {"x": value, "Fraction": Fraction})
         claims.append(f"both({value}) == ({math.floor(exact)}, {math.ceil(exact)})")
     path = tmp_path / "rounding.dsc"

@@ -12,13 +12,17 @@ from dscheck.language import syntax
 from dscheck.language.checked import (
     BuiltinMeaning,
     ConstantMeaning,
+    Expansion,
+    OwnVariableMeaning,
     ProcessSetMeaning,
+    RemoteVariableMeaning,
+    SharedVariableMeaning,
     Tables,
     ValuesMeaning,
     WordMeaning,
 )
 from dscheck.language.scopes import Context
-from dscheck.language.syntax.traversal import children, walk
+from dscheck.language.syntax.traversal import children, literal_integer, walk
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Bool, Id, Int, List, Map, Set, Type, Unknown
 
@@ -30,20 +34,30 @@ def check_conditions(ctx: Context, code: object, tables: Tables, *, is_property:
     for node, actual in _conditions(code, tables):
         text = ctx.text(node)
         test = f"{text} != 0" if actual == Int() else f"len({text}) > 0"
+        is_certain = True
         if _holds_booleans(actual):
             message = f"`{text}` is true whenever it is not empty, even if it holds only `false`"
             items = f"{text}.values()" if isinstance(actual, Map) else text
             advice = f"add an index, or write `all({items})` or `any({items})`; for its size, write `{test}`"
-        elif _is_constant(node, tables) and (not _is_switch(ctx, node) or _lacks_comparison(node, code, is_property)):
+        elif _is_constant(node, tables):
+            if _is_switch(ctx, node, tables) and not _lacks_comparison(node, code, is_property):
+                continue
             message = f"`{text}` is a constant and no Boolean, so this condition does not depend on the state"
             advice = f"compare something with it; if it is a switch, write `{test}`"
         elif name := _unused_key(node, actual, code, tables):
             message = f"`{text}` is true whenever it is not empty, and `{name}` is never used"
             advice = f"write `{text}[{name}]` for the entry, or `{test}` for the size"
+        elif _is_positive_variable(ctx, node, tables):
+            message = f"`{text}` is never 0, so this condition is always true"
+            advice = "compare it with something"
+        elif actual == Int() and isinstance(node, syntax.Binary) and node.operator in ("+", "-", "*"):
+            message = f"`{text}` is a number, and true whenever it is not 0"
+            advice = f"compare it with something, or write `{test}`"
+            is_certain = False
         else:
             continue
-        label = "used as a condition"
-        ctx.findings.warning("DS0433" if is_property else "DS0434", message, node.span, label, advice=advice)
+        reported_as = "DS0433" if is_property and is_certain else "DS0434"
+        ctx.findings.warning(reported_as, message, node.span, "used as a condition", advice=advice)
 
 
 def _conditions(code: object, tables: Tables) -> Iterator[tuple[syntax.Expression, Type]]:
@@ -78,18 +92,37 @@ def _is_constant(node: object, tables: Tables) -> bool:
             return all(_is_constant(operand, tables) for operand in children(node))
         case syntax.Call(_, arguments) if tables.call.get(id(node)) in _SIZE_FUNCTIONS:
             return all(_is_constant(argument, tables) for argument in arguments)
+        case syntax.Call() if isinstance(callee := tables.call.get(id(node)), Expansion):
+            return _is_constant(callee.declaration.body, callee.tables)
     return False
 
 
-def _is_switch(ctx: Context, node: syntax.Expression) -> bool:
+def _is_positive_variable(ctx: Context, node: syntax.Expression, tables: Tables) -> bool:
+    """Return whether a node is a variable with a range such as `1..N`."""
+    match tables.name.get(id(node)) or tables.attribute.get(id(node)):
+        case OwnVariableMeaning(process, name) | RemoteVariableMeaning(process, name):
+            variable = ctx.declarations.processes[process].variables.get(name)
+        case SharedVariableMeaning(name):
+            variable = ctx.declarations.shared[name]
+        case _:
+            return False
+    declared = variable and variable.type
+    while isinstance(declared, syntax.NamedType) and declared.name in ctx.declarations.aliases:
+        declared = ctx.declarations.aliases[declared.name].type
+    return isinstance(declared, syntax.RangeType) and (literal_integer(declared.low) or 0) > 0
+
+
+def _is_switch(ctx: Context, node: object, tables: Tables) -> bool:
     """Return whether a constant expression is declared as 0 or 1."""
     match node:
         case syntax.Number(0 | 1) | syntax.Binary("%", _, syntax.Number(2)):
             return True
         case syntax.Name(name) if name in ctx.declarations.constants:
-            return _is_switch(ctx, ctx.declarations.constants[name].value)
+            return _is_switch(ctx, ctx.declarations.constants[name].value, tables)
         case syntax.IfElse(then, _, otherwise) | syntax.Binary("-", syntax.Number(1) as then, otherwise):
-            return _is_switch(ctx, then) and _is_switch(ctx, otherwise)
+            return _is_switch(ctx, then, tables) and _is_switch(ctx, otherwise, tables)
+        case syntax.Call() if isinstance(callee := tables.call.get(id(node)), Expansion):
+            return _is_switch(ctx, callee.declaration.body, callee.tables)
     return False
 
 

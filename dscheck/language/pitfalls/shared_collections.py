@@ -20,8 +20,9 @@ from dscheck.base.diagnostics import Label
 from dscheck.base.record import mutable, record
 from dscheck.base.source import Span
 from dscheck.language import syntax
-from dscheck.language.checked import Expansion, ProcessInfo, Tables
+from dscheck.language.checked import Expansion, ProcessInfo, RecordMeaning, Tables
 from dscheck.language.scopes import Context
+from dscheck.language.shorthands.changes import place_of
 from dscheck.language.syntax.traversal import children, operands_of, walk
 from dscheck.language.typechecking.sharing import (
     Share,
@@ -38,6 +39,7 @@ from dscheck.language.typechecking.sharing import (
 from dscheck.language.types import Map, Unknown
 
 _MAX_DEPTH = 8
+_SOME_KEY = syntax.Name("")
 _REMOVALS = frozenset({"pop", "popleft", "del", "remove"})
 _SHALLOW_COPIES = frozenset({"list", "dict", "enumerate", "zip", "reversed"})
 
@@ -64,6 +66,7 @@ class _Link(NamedTuple):
         is_python: Only Python has that form of assignment, so that every kind of change counts.
         is_shallow: They share only the items of a copy.
         is_direct: The value names the source itself, and not another name for it.
+        key: If the target has taken a single entry of the source in this step, its key, or `_SOME_KEY`.
     """
 
     target: _End
@@ -73,6 +76,7 @@ class _Link(NamedTuple):
     is_python: bool
     is_shallow: bool
     is_direct: bool = True
+    key: syntax.Expression | None = None
 
     def partners(self, name: _Name) -> Iterator[tuple[_End, _End]]:
         """Yield each end that belongs to a name, with the opposite end."""
@@ -122,7 +126,7 @@ def check_shared_collections(ctx: Context) -> None:
         for process in ctx.declarations.processes.values():
             for step in (*process.hooks.values(), *process.actions.values(), *process.handlers, *process.timeouts):
                 end = _Body(analysis, process, step, ctx.tables).run(lasting.copy())
-                lasting.links |= end.links
+                lasting.links |= {link._replace(key=None) for link in end.links}
                 analysis.report(end.stale)
 
 
@@ -146,12 +150,12 @@ class _Analysis:
             related = (Label(one.change, "in Python, this changes both"),)
             if link.is_shallow:
                 code = "DS0438"
-                message = f"in Python, `{text}` would share its items with the original, but here they are copies"
+                message = f"Python would share the items of `{text}` and see their changes, but here they are copied"
                 advice = "read and change each item in one place, by its key; for a full copy, write `let copy = …`"
             else:
                 code = "DS0437"
                 message = f"Python would share `{text}` and see a later change in both places, but here it is copied"
-                advice = f"write `{text}.copy()` for a copy; to share it, keep it in one place, or change both"
+                advice = f"write `{text}.copy()` for a copy; to share it, keep it in one place"
                 if link.span not in self.flat:
                     advice = f"for a copy, store `copy` after `let copy = {text}`; to share it, keep it in one place"
             self.ctx.findings.warning(code, message, link.span, "stored here", related=related, advice=advice)
@@ -317,6 +321,8 @@ class _Body:
         match node:
             case syntax.Assign(method="clear"):
                 state.links = {link for link in state.links if not _concerns_item(link, target)}
+            case syntax.Assign(whole, method="remove", receiver="list"):
+                self._unlink_entry(syntax.Index(whole, _SOME_KEY), state)
             case syntax.Assign(whole, "-=", syntax.SetOf((key,)) | syntax.IfElse(syntax.SetOf((key,)))):
                 self._unlink_entry(syntax.Index(whole, key), state)
             case syntax.Assign(whole, "=", syntax.Slice(base) | syntax.ClampedSlice(base) | syntax.Call(_, (base,))):
@@ -342,9 +348,12 @@ class _Body:
     # --- Links ---
 
     def _shares(self, value: syntax.Expression) -> Iterator[Share]:
-        if isinstance(value, syntax.ConstantUse) and mutable_parts(self._tables.type_of.get(id(value), Unknown())):
+        a_type = self._tables.type_of.get(id(value), Unknown())
+        if isinstance(value, syntax.ConstantUse) and mutable_parts(a_type):
             return iter([Share(value.function.name, 0, 0)])
-        return shares_of(value, self._tables, {})
+        shares = shares_of(value, self._tables, {})
+        # `sorted(m)` has only the keys of its operand.
+        return (share for share in shares if not (share.position and is_flat_collection(a_type)))
 
     def _ends(self, shares: Iterable[Share]) -> list[tuple[int, _End]]:
         """Return the position of each shared object within a value, and where else it lies."""
@@ -368,7 +377,10 @@ class _Body:
         links = set()
         for position, source in ends:
             own = _End(target.name, target.depth + position)
-            direct = _Link(own, source, value, value.span, is_python, is_shallow=position > 0 and source.depth > 0)
+            is_shallow = position > 0 and source.depth > 0 and not self._lists_its_items(value)
+            entry = _entry_named_by(value)
+            key = None if is_shallow or not source.depth else entry[1] if entry else _SOME_KEY
+            direct = _Link(own, source, value, value.span, is_python, is_shallow, key=key)
             links.add(direct)
             links.update(joined for onward in state.links for joined in self._joined(direct, onward))
         if is_rebinding:
@@ -376,6 +388,10 @@ class _Body:
         for link in links:
             if link.source.name != target.name and max(link.target.depth, link.source.depth) <= _MAX_DEPTH:
                 state.links.add(link)
+
+    def _lists_its_items(self, value: syntax.Expression) -> bool:
+        is_record = isinstance(self._tables.call.get(id(value)), RecordMeaning)
+        return is_record or isinstance(value, syntax.ListOf | syntax.MapOf | syntax.TupleOf | syntax.SetOf)
 
     def _joined(self, first: _Link, second: _Link) -> Iterator[_Link]:
         """Yield the links that follow from two links through the source of the first, at the deeper of its objects."""
@@ -386,7 +402,10 @@ class _Body:
             is_written = self._ctx.source.slice(first.span) == near.name.name
             shown = first if is_written and not second.is_shallow else second
             is_python = first.is_python or second.is_python
-            yield _Link(target, source, shown.value, shown.span, is_python, shown.is_shallow, is_direct=False)
+            key = second.key if far == second.source else None
+            if far.name != near.name:
+                key = key or first.key
+            yield _Link(target, source, shown.value, shown.span, is_python, shown.is_shallow, is_direct=False, key=key)
 
     def _twins(self, node: syntax.Assign, target: _End, ends: list[tuple[int, _End]], state: _State) -> set[_Link]:
         """Return a link from a variable to itself if an assignment puts one object into a second place within it."""
@@ -415,14 +434,22 @@ class _Body:
         for part in added:
             if (1, own) in self._ends(shallow_copy(part, self._tables, {})):
                 value = _only_item(part) or part
-                links.add(_Link(own, own, value, value.span, bool(node.method), is_shallow=False))
+                entry = _entry_named_by(value)
+                key = entry[1] if entry else None
+                links.add(_Link(own, own, value, value.span, bool(node.method), is_shallow=False, key=key))
         return links
 
     def _unlink_entry(self, entry: syntax.Expression, state: _State) -> None:
         """Forget that names share an entry which has just been removed or replaced, as in `job = m[k]; del m[k]`."""
-        removed = _entry_named_by(entry)
-        if removed is not None:
-            state.links = {link for link in state.links if not link.is_direct or _entry_named_by(link.value) != removed}
+        parts = _entry_named_by(entry)
+        place = parts and place_of(parts[0])
+        if not parts or not place:
+            return
+        key = parts[1]
+        if isinstance(key, syntax.Name) and key.name not in self._ctx.source.text:  # a computed position
+            key = _SOME_KEY
+        removed = _End(self._name(place.root), len(place.steps) + 1)
+        state.links = {link for link in state.links if not _is_taken_from(link, removed, key)}
 
     # --- Changes and reads ---
 
@@ -485,6 +512,11 @@ def _entry_named_by(value: syntax.Expression) -> tuple[syntax.Expression, syntax
         case syntax.Attribute(whole, member):
             return whole, syntax.Name(member.name)
     return None
+
+
+def _is_taken_from(link: _Link, entries: _End, key: syntax.Expression) -> bool:
+    """Return whether the source of a link is probably the entry with this key. If in doubt, the entry has moved."""
+    return link.key is not None and link.source == entries and (link.key == key or _SOME_KEY in (link.key, key))
 
 
 def _concerns_item(link: _Link, emptied: _End) -> bool:
