@@ -19,7 +19,7 @@ from dscheck.language.checked import (
 )
 from dscheck.language.syntax.traversal import children, walk
 from dscheck.language.typechecking.type_rules import parts_of, plain
-from dscheck.language.types import List, Map, Record, Set, Type, Unknown
+from dscheck.language.types import Empty, List, Map, Record, Set, Type, Unknown
 
 
 class Share(NamedTuple):
@@ -54,7 +54,7 @@ def changed_depth(node: syntax.Assign, tables: Tables) -> int:
 
 def mutable_parts(a_type: Type) -> int:
     """Count the collections and records in a type, without those inside a record."""
-    return sum(isinstance(part, Set | Map | List | Record) for part in parts_of(a_type, {}))
+    return sum(isinstance(part, Set | Map | List | Empty | Record) for part in parts_of(a_type, {}))
 
 
 def is_flat_collection(a_type: Type) -> bool:
