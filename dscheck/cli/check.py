@@ -37,6 +37,16 @@ from dscheck.results.verdict import EXIT_INTERRUPTED, Report
         "--engine": "Search",
         "--store": "Large searches",
     },
+    common=("--check", "--set", "--timeout", "--max-states", "--output", "--open", "--strict", "--verbose", "--watch"),
+    synopsis="""
+        FILE is a spec or a directory of specs, and FILE::CHECK runs one of its checks. A `timing` block is a question
+        about clocks, which z3 answers.
+
+        \b
+        To write a spec:      dscheck new mutex, or dscheck docs tutorial
+        To ask about clocks:  dscheck docs real-time#timing-blocks
+        To check in pytest:   dscheck docs pytest
+    """,
 )
 @click.argument("files", nargs=-1, metavar="[FILE[::CHECK]]...", type=click.Path())
 @click.option(

@@ -17,32 +17,45 @@ from dscheck.version import version
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
-# Listed in the order in which a new user needs them.
-COMMANDS = {
-    "new": ("dscheck.cli.new:new", "Create an example spec."),
-    "check": ("dscheck.cli.check:check", "Model-check specs over all interleavings."),
-    "sweep": ("dscheck.cli.sweep:sweep", "Tabulate results over faults or constants."),
-    "examples": ("dscheck.cli.examples:examples", "List or copy the example specs and logs."),
-    "docs": ("dscheck.cli.docs:docs", "Read the manual."),
-    "explore": ("dscheck.cli.explore:explore", "Step through a protocol interactively."),
-    "schedule": ("dscheck.cli.schedule:schedule", "Evaluate and draw schedules and timing blocks."),
-    "verify": ("dscheck.cli.verify:verify", "Verify traces recorded from a running system."),
-    "run": ("dscheck.cli.run:run", "Inject faults into a real program, and verify its log."),
-    "events": ("dscheck.cli.events:events", "List the kinds of lines in a log."),
-    "simulate": ("dscheck.cli.simulate:simulate", "Simulate random runs of a spec."),
-    "generate": ("dscheck.cli.generate:generate", "Generate pytest cases that cover a spec."),
-    "convert": ("dscheck.cli.convert:convert", "Convert a trace to another format."),
-    "report": ("dscheck.cli.report:report", "Render a saved report in another format."),
-    "compare": ("dscheck.cli.compare:compare", "Compare two saved reports."),
-    "resume": ("dscheck.cli.resume:resume", "Resume checks from a checkpoint."),
-    "show": ("dscheck.cli.show:show", "Print an intermediate representation of a spec."),
-    "export": ("dscheck.cli.export:export", "Translate a spec to TLA+."),
-    "explain": ("dscheck.cli.explain:explain", "Explain an error code."),
-    "format": ("dscheck.cli.format:format_specs", "Format specs in the standard style."),
-    "lsp": ("dscheck.cli.lsp:lsp", "Run the language server for an editor."),
-    "completion": ("dscheck.cli.completion:completion", "Print a shell completion script."),
-    "doctor": ("dscheck.cli.doctor:doctor", "Print installation details for a bug report."),
+# The commands by task, in the order in which a new user needs them. Each has its location and its summary.
+_GROUPS = {
+    "Check a design": {
+        "new": ("dscheck.cli.new:new", "Create an example spec."),
+        "check": ("dscheck.cli.check:check", "Model-check specs, and answer questions about clocks."),
+        "sweep": ("dscheck.cli.sweep:sweep", "Tabulate results over faults or constants."),
+        "explore": ("dscheck.cli.explore:explore", "Step through a protocol interactively."),
+        "schedule": ("dscheck.cli.schedule:schedule", "Evaluate and draw schedules and timing blocks."),
+    },
+    "Check a running system": {
+        "verify": ("dscheck.cli.verify:verify", "Check mutual exclusion, leaders or causality in a trace."),
+        "events": ("dscheck.cli.events:events", "List the kinds of lines in a log."),
+        "run": ("dscheck.cli.run:run", "Inject faults into a real program, and verify its log."),
+    },
+    "Derive tests and other files from a spec": {
+        "generate": ("dscheck.cli.generate:generate", "Generate pytest cases that cover a spec."),
+        "simulate": ("dscheck.cli.simulate:simulate", "Simulate random runs of a spec."),
+        "export": ("dscheck.cli.export:export", "Translate a spec to TLA+."),
+        "show": ("dscheck.cli.show:show", "Print an intermediate representation of a spec."),
+    },
+    "Work with saved results": {
+        "report": ("dscheck.cli.report:report", "Render a saved report in another format."),
+        "convert": ("dscheck.cli.convert:convert", "Convert a trace to another format."),
+        "compare": ("dscheck.cli.compare:compare", "Compare two saved reports."),
+        "resume": ("dscheck.cli.resume:resume", "Resume checks from a checkpoint."),
+    },
+    "Learn": {
+        "docs": ("dscheck.cli.docs:docs", "Read the manual."),
+        "examples": ("dscheck.cli.examples:examples", "List or copy the example specs and logs."),
+        "explain": ("dscheck.cli.explain:explain", "Explain an error code."),
+    },
+    "Set up your tools": {
+        "format": ("dscheck.cli.format:format_specs", "Format specs in the standard style."),
+        "lsp": ("dscheck.cli.lsp:lsp", "Run the language server for an editor."),
+        "completion": ("dscheck.cli.completion:completion", "Print a shell completion script."),
+        "doctor": ("dscheck.cli.doctor:doctor", "Print installation details for a bug report."),
+    },
 }
+COMMANDS = {name: command for group in _GROUPS.values() for name, command in group.items()}
 _OVERVIEW = """\
 dscheck finds bugs in distributed systems. It model-checks a spec over all interleavings, verifies
 logs, and injects faults into real programs. pytest collects *.dsc files too.
@@ -111,8 +124,10 @@ class Commands(click.Group):
 
     def format_commands(self, _ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the command list of `--help` without importing any command."""
-        with formatter.section("Commands"):
-            formatter.write_dl([(name, summary) for name, (_, summary) in COMMANDS.items()])
+        width = max(map(len, COMMANDS))
+        for heading, group in _GROUPS.items():
+            with formatter.section(heading):
+                formatter.write_dl([(name.ljust(width), summary) for name, (_, summary) in group.items()])
 
 
 @click.group(
@@ -123,16 +138,17 @@ class Commands(click.Group):
 @click.option("--version", "show_version", is_flag=True, help="Print the version and exit.")
 @click.pass_context
 def dscheck(ctx: click.Context, show_version: bool) -> int:
-    """Model-check distributed protocols, verify logs, and inject faults into real programs.
+    """Model-check distributed protocols, verify recorded traces, and inject faults into real programs.
 
     \b
     Examples:
-      dscheck examples --all
-      dscheck verify traces/logs/per_node/
       dscheck new mutex
       dscheck check specs/mutex.dsc
+      dscheck examples --all
+      dscheck verify traces/logs/per_node/
 
-    The manual is installed too: start with `dscheck docs tutorial`.
+    `dscheck COMMAND -h` shows examples and the common options. The manual is installed too: start with
+    `dscheck docs tutorial`, or with `dscheck docs pytest` for specs and traces in a test suite.
     """
     if show_version:
         click.echo(f"dscheck {version()}")

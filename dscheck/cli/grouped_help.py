@@ -1,17 +1,52 @@
-"""A command whose `--help` lists its options under headings."""
+"""A command whose `--help` lists all options under headings, and whose `-h` shows only the common ones."""
 
-from collections.abc import Mapping
+import inspect
+from collections.abc import Collection, Mapping
 from typing import Any
 
 import click
 
 
 class GroupedCommand(click.Command):
-    """A command with sections of options. `headings` maps the first option of each section to its heading."""
+    """A command with sections of options, and optionally a short help.
 
-    def __init__(self, *arguments: Any, headings: Mapping[str, str], **attributes: Any) -> None:
+    Args:
+        headings: Maps the first option of each section to its heading.
+        common: The options that `-h` shows. Without any, `-h` is the same as `--help`.
+        synopsis: What `-h` prints instead of the paragraphs between the examples and the exit codes.
+    """
+
+    def __init__(
+        self,
+        *arguments: Any,
+        headings: Mapping[str, str],
+        common: Collection[str] = (),
+        synopsis: str = "",
+        **attributes: Any,
+    ) -> None:
         super().__init__(*arguments, **attributes)
-        self._headings = {**headings, "--help": "Help"}
+        self._headings = {**headings, "-h": "Help", "--help": "Help"}
+        self._common = common
+        self._synopsis = inspect.cleandoc(synopsis)
+        self._short_help_option = click.Option(
+            ["-h", "short_help"],
+            is_flag=True,
+            is_eager=True,
+            expose_value=False,
+            callback=self._show_short_help,
+            help="Show examples and the common options, and exit.",
+        )
+
+    def get_help_option_names(self, ctx: click.Context) -> list[str]:
+        """Return the spellings of the full help."""
+        return ["--help"] if self._common else super().get_help_option_names(ctx)
+
+    def get_params(self, ctx: click.Context) -> list[click.Parameter]:
+        """Return the parameters, with `-h` before `--help`."""
+        parameters = super().get_params(ctx)
+        if not self._common:
+            return parameters
+        return [*parameters[:-1], self._short_help_option, parameters[-1]]
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the options in the order of their declaration."""
@@ -24,3 +59,19 @@ class GroupedCommand(click.Command):
         for heading, entries in sections.items():
             with formatter.section(heading):
                 formatter.write_dl(entries)
+
+    def _show_short_help(self, ctx: click.Context, _parameter: click.Parameter, is_given: bool) -> None:
+        if not is_given or ctx.resilient_parsing:
+            return
+        summary, examples, *_, exit_codes = inspect.cleandoc(self.help or "").split("\n\n")
+        formatter = ctx.make_formatter()
+        self.format_usage(ctx, formatter)
+        formatter.write_paragraph()
+        with formatter.indentation():
+            formatter.write_text("\n\n".join((summary, examples, self._synopsis, exit_codes)))
+        by_name = {name: parameter for parameter in self.params for name in parameter.opts}
+        entries = (by_name[name].get_help_record(ctx) for name in self._common)
+        with formatter.section(f"Common options (`{ctx.command_path} --help` lists all)"):
+            formatter.write_dl([entry for entry in entries if entry is not None])
+        click.echo(formatter.getvalue().rstrip("\n"))
+        ctx.exit()

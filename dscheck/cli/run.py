@@ -18,6 +18,7 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.progress import Progress
 from dscheck.cli.check_runner import timeout_option, with_options
 from dscheck.cli.console import style_for, write_stderr, write_stdout
+from dscheck.cli.grouped_help import GroupedCommand
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, describe_output, open_output, write_output
 from dscheck.cli.output_options import RUN_FORMATS, format_options
@@ -41,7 +42,19 @@ _RENDERERS: dict[str, Callable[[RunReport], str]] = {
 }
 
 
-@click.command()
+@click.command(
+    cls=GroupedCommand,
+    headings={"--set": "Runs", "--format": "Output"},
+    common=("--set", "--runs", "--seed", "--timeout", "--jobs", "--keep", "--shrink", "--output", "--open"),
+    synopsis="""
+        FILE is a TOML file with the commands that start the nodes, and the options of `dscheck verify`. Options after
+        -- are added to those. This command needs Linux.
+
+        \b
+        For a first run:  dscheck docs run
+        For all keys:     dscheck docs run-files
+    """,
+)
 @click.argument("file", type=click.Path())
 @click.argument("verify_options", nargs=-1, metavar="[-- VERIFY OPTIONS]")
 @click.option(
@@ -92,8 +105,9 @@ def run(file: str, verify_options: tuple[str, ...], *, form: str, output: str | 
     are added to those. `dscheck docs run-files` describes the file. This command needs Linux.
 
     \b
-    Exit codes: 0 all runs accepted, 1 a run failed, 2 invalid file or option, or the program does not start,
-    3 unknown, 4 internal error, 130 interrupted.
+    Exit codes: 0 all runs accepted, 1 a run failed, 2 invalid file or option,
+    or the program does not start, 3 unknown, 4 internal error,
+    130 interrupted.
     """
     options = SeriesOptions(file, verify=verify_options, **flags)
     if form == "text" and output is None:

@@ -41,6 +41,11 @@ _SILENT_SECONDS = 2.0  # A sweep that ends sooner prints only its table.
         "--format": "Output",
         "--engine": "Search",
     },
+    common=("--vary", "--bisect", "--set", "--runs", "--timeout", "--output", "--open"),
+    synopsis="""
+        Without --vary or --bisect, each row adds one fault. FILE::CHECK starts from the settings of that check. If FILE
+        is a run file (.toml), each row runs the real program under one kind of fault.
+    """,
 )
 @click.argument("files", nargs=-1, required=True, metavar="FILE[::CHECK]...", type=click.Path())
 @click.option(

@@ -30,6 +30,7 @@ def test_every_page_is_listed_once(capsys):
     ("name", "file"),
     [
         ("tutorial", "docs/start/tutorial.md"),
+        ("pytest", "docs/testing/pytest.md"),
         ("docs/start/tutorial.md", "docs/start/tutorial.md"),
         ("real-time.md#units", "docs/specs/real-time.md"),
         ("Quick_Reference", "docs/start/quick-reference.md"),
@@ -89,6 +90,9 @@ def test_search_finds_a_phrase_in_the_text(capsys):
         ("network partition", "faults#partitions"),
         ("partition of the network", "faults#partitions"),
         ("for loop", "language#the-order-of-a-loop"),
+        ("z3", "real-time#timing-blocks"),
+        ("happens-before", "semantics#happens-before"),
+        ("mutual exclusion", "log-verdicts#mutual-exclusion"),
         ("LTL", "liveness#general-formulas"),
         ("weak fairness", "liveness#fairness-rules"),
         ("stuttering", "liveness#fairness-rules"),

@@ -72,3 +72,14 @@ def test_examples_run_in_an_empty_folder(command, tmp_path, monkeypatch):
             continue
         result = subprocess.run(["sh", "-c", example], input="", capture_output=True, text=True, check=False)
         assert result.returncode == EXIT_CODES.get(example, 0), example + result.stdout + result.stderr
+
+
+@pytest.mark.parametrize("name", ["check", "sweep", "run"])
+def test_the_short_help_has_examples_and_fits_in_fifty_lines(dscheck, name):
+    code, short, _ = dscheck(name, "-h")
+    assert code == 0
+    assert len(short.splitlines()) <= 50
+    assert "Examples:" in short
+    assert "--timeout" in short
+    assert "--format" not in short
+    assert "--format" in dscheck(name, "--help")[1]

@@ -112,7 +112,7 @@ def test_a_timer_that_restarts_itself_needs_a_liveness_property(dscheck, claim, 
     beat = "    timer beat\n    on timeout beat:\n        start beat\n    on start:\n        start beat\n"
     Path("add.dsc").write_text(ADD.replace("    on start:\n", beat) + claim, "utf-8")
     _, out, _ = dscheck("sweep", "add.dsc", "--vary", "network.loss=0,1", "--workers", "1")
-    assert ("Client.beat restarts itself" in out) is is_advised
+    assert ("Client.beat may restart itself" in out) is is_advised
 
 
 @pytest.mark.second_tier

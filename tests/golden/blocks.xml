@@ -22,7 +22,7 @@
 <testcase classname="specs/sheet.dsc" name="cristian" time="2.500"><error message="cristian: `query best` was not decided within 1 s" type="unknown">UNKNOWN  cristian  timing                                                         specs/sheet.dsc:22
          `query best` was not decided within 1 s
          answer    query worst = max S(back) - guess                     worst = 614/99 ≈ 6.202
-                     at ask 0, got 1604/99, back 2000/99
+                     at ask 0, got ≈16.20, back ≈20.20
          unknown   query best = min S(back) - guess                               specs/sheet.dsc:31
          answer    query far = possible S(back) - guess &gt; 7              far: impossible
                      excluded by

@@ -143,3 +143,11 @@ def test_page_of_a_long_log_is_small(tmp_path, count):
     assert len(page.encode()) < MAX_BYTES
     lines = json.loads(re.search(r'id="run">(.*?)</script>', page)[1])["lines"]
     assert [line[4] for line in lines].count("won") == 2
+
+
+def test_a_long_fault_is_wrapped(tmp_path):
+    run = logged_run(tmp_path, TWO_LEADERS)
+    fault = replace(run.faults[0], trigger="became the leader of term {term} with the votes of " * 3)
+    rows = runs_as_text(report_of(replace(run, faults=(fault,)))).partition("\nfaults")[2].partition("\nlog")[0]
+    assert rows.count("{term}") == 3
+    assert max(map(len, rows.splitlines())) <= 100

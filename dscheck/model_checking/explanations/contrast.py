@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from dscheck.base.wording import listed
 from dscheck.model_checking.explanations.descriptions import Describer
-from dscheck.model_checking.explanations.disabled_actions import GET_PAST, explain_disabled, quorum_text
+from dscheck.model_checking.explanations.disabled_actions import explain_disabled, quorum_text
 from dscheck.model_checking.explanations.step_effects import (
     COMPUTE,
     Assignment,
@@ -29,6 +29,7 @@ from dscheck.model_checking.model.values import show
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
 from dscheck.model_checking.semantics.explaining.data_flow import Flow, flow_of, initial_flow
 from dscheck.model_checking.semantics.explaining.explain import source_of
+from dscheck.model_checking.semantics.explaining.explanation_lines import names_of_variables_read
 from dscheck.model_checking.semantics.replay import Run
 from dscheck.model_checking.semantics.step import Transition, initial_states, rule_transitions
 from dscheck.results.counterexample import Difference
@@ -45,10 +46,18 @@ class Comparison(NamedTuple):
     Attributes:
         differences: the steps that differ, up to one that fails or cannot happen there.
         is_averted: whether the same steps no longer lead to the violation; None if their end alone does not show it.
+        decisive: the last of those steps to differ in a variable that the violated invariant reads, if there is one.
     """
 
     differences: tuple[Difference, ...]
     is_averted: bool | None
+    decisive: int | None = None
+
+    def most_telling(self, count: int) -> tuple[Difference, ...]:
+        """Return at most `count` differences, in order: the decisive one, the last one, and the earliest others."""
+        last = self.differences[-1]
+        ranked = sorted(self.differences, key=lambda one: (one.step != self.decisive, one is not last))
+        return tuple(sorted(ranked[:count], key=lambda one: one.step))
 
 
 def compare(system: System, run: Run, violated: str, variant: System) -> Comparison:
@@ -60,7 +69,12 @@ def compare(system: System, run: Run, violated: str, variant: System) -> Compari
     prop = next((prop for prop in variant.properties if prop.name == violated), None)
     if replay.is_averted is None and prop is not None and prop.kind == "invariant":
         with suppress(StepFailed):
-            return Comparison(differences, evaluate(prop.condition, scope_of(variant, replay.state)))
+            scope = scope_of(variant, replay.state)
+            read = names_of_variables_read([(prop.condition, scope)])
+            decisive = max(
+                (replay.last_difference[name] for name in read if name in replay.last_difference), default=None
+            )
+            return Comparison(differences, evaluate(prop.condition, scope), decisive)
     return Comparison(differences, replay.is_averted)
 
 
@@ -83,6 +97,8 @@ class _Replay:
         wanted = _snapshot(self._original, initial)
         self.state = min(initial_states(variant)[0], key=lambda state: len(_snapshot(self._other, state) ^ wanted))
         self.is_averted: bool | None = None
+        self.last_difference: dict[str, int] = {}  # For each variable, the latest step that treats it differently.
+        self._number = 0  # That of the current step.
         self._substitutes: set[StepEffect] = set()  # The messages that only the variant has sent.
         self._unsent: set[StepEffect] = set()  # Those that only the run has sent.
 
@@ -93,6 +109,7 @@ class _Replay:
         if text := self._compare(effects, initial_effects(self._other, self.state), states[0], "", lines):
             yield Difference(0, text)
         for number, (before, step) in enumerate(zip(states, run.steps, strict=False), start=1):
+            self._number = number
             process = self._original.step(before, step).process
             effects = effects_of(self._original, before, step)
             match = min(self._matches(step, effects), key=lambda one: one.distance, default=None)
@@ -139,6 +156,7 @@ class _Replay:
 
         removed = list(map(located, filter(matters, _without(original, other))))
         added = list(map(located, filter(matters, _without(other, original))))
+        self.last_difference.update((effect.subject, self._number) for effect in (*removed, *added))
         self._substitutes.update(effect for effect in added if effect.verb == "send")
         self._unsent.update(effect for effect in removed if effect.verb == "send")
         return _sentence(removed, added, process)
@@ -189,7 +207,7 @@ class _Replay:
         """Describe the guard or `require` that refuses a step in the rule of the variant with this number."""
         rule = self._variant.rules[number]
         disabled = None if evaluate(rule.guard, scope) else explain_disabled(rule, process, scope)
-        is_in_body = disabled is None or disabled.needs.startswith(GET_PAST)
+        is_in_body = disabled is None or disabled.in_body is not None
         if is_in_body and _choices(rule) == _choices(self._system.rules[step.rule]):
             unmet = flow_of(self._variant, self.state, replace(step, rule=number)).unmet
             if unmet is not None and unmet[0].span is not None:

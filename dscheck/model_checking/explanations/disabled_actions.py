@@ -6,6 +6,7 @@ from functools import partial
 from graphlib import CycleError, TopologicalSorter
 from itertools import islice
 from math import inf
+from typing import NamedTuple
 
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import record
@@ -29,13 +30,13 @@ from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.model.system import Parameter, Rule, System
 from dscheck.model_checking.model.values import show
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
+from dscheck.model_checking.semantics.explaining.data_flow import attempted_flow
 from dscheck.model_checking.semantics.explaining.distance import distance
-from dscheck.model_checking.semantics.explaining.explain import values_read
+from dscheck.model_checking.semantics.explaining.explain import source_of, values_read
 from dscheck.results.counterexample import Reason
 
 _MAX_BINDINGS = 200  # Maximum number of parameter bindings examined per rule and process.
 NOT_DUE = "more time to pass, but another deadline comes first"
-GET_PAST = "to get past"  # Introduces a condition that is derived from a `require` or `defer` in the body.
 _BY_ROLE = {
     "up": "to be up", "honest": "to be honest", "timer": "its timer to run", "cut": "an uncut link",
     "budget": "remaining fault budget", "channel": "room in the network", "paused": "not to be paused",
@@ -62,6 +63,7 @@ class DisabledStep:
         index: the index of the process.
         needs: the part of `text` that describes the false conjunct.
         values: the part of `text` that says why it is false.
+        in_body: the location of the `require`, or of the test before a `defer`, from which the conjunct is derived.
     """
 
     rule: Rule
@@ -74,11 +76,12 @@ class DisabledStep:
     index: int = 0
     needs: str = ""
     values: str = ""
+    in_body: Span | None = None
 
     @property
     def span(self) -> Span | None:
         """The location of the false conjunct within the declaration, or else of the declaration."""
-        span = None if self.condition is None else self.condition.span
+        span = self.in_body or (None if self.condition is None else self.condition.span)
         if span is None:
             return self.rule.span
         return span.calls[0] if span.calls else span
@@ -191,22 +194,54 @@ def explain_disabled(rule: Rule, who: str, scope: EvaluationScope) -> DisabledSt
         if rule.kind == "arrival"
         else rule.name + (given and f"({given})")
     )
-    needed, is_built_in = _needed(rule, parts[at], scope)
-    has, lacks = _waiting_for(parts[at], scope)
+    failed = _failed_in_body(rule, parts[at], scope) or _FailedTest(parts[at], scope)
+    in_body = None if failed.test is parts[at] else failed.test.span
+    needed, is_built_in = _needed(rule, failed.test, failed.scope)
+    has, lacks = _waiting_for(failed.test, failed.scope) if failed.wanted else ([], [])
     values = f"has {{{', '.join(has)}}}, lacks {', '.join(lacks)}" if lacks else ""
-    if not values and parts[at].span is not None:
-        facts = (fact.removeprefix(f"{who}.") for fact in values_read(parts[at], scope))
-        values = ", ".join(fact for fact in facts if fact != f"{needed} is false" or needed.isidentifier())
+    if not values and failed.test.span is not None:
+        facts = (fact.removeprefix(f"{who}.") for fact in values_read(failed.test, failed.scope))
+        obvious = f"{needed} is {'false' if failed.wanted else 'true'}"
+        values = ", ".join(fact for fact in facts if fact != obvious or needed.isidentifier())
     elif not values and has:
         values = f"has only {{{', '.join(has)}}}"
     tests_enum = any(isinstance(item, Literal) and isinstance(item.domain, Enum) for item in children_of(parts[at]))
     nearness = sum(part.span is not None for part in parts[:at]) + (0 if tests_enum else 0.5)
+    if not failed.wanted:
+        needed += " to be false"
     text = f"{who} {step} needs {needed}" + (values and f": {values}")
     nearness = -1 if is_built_in else nearness
     others = tuple(process for process in lacks if process != who)
-    return DisabledStep(
-        rule, who, text, nearness, others, parts[at], scope, scope.bindings.get("self", 0), needed, values
-    )
+    index = scope.bindings.get("self", 0)
+    return DisabledStep(rule, who, text, nearness, others, parts[at], scope, index, needed, values, in_body)
+
+
+class _FailedTest(NamedTuple):
+    """A condition that lacks the `wanted` value in a scope."""
+
+    test: Expression
+    scope: EvaluationScope
+    wanted: bool = True
+
+
+def _failed_in_body(rule: Rule, part: Expression, scope: EvaluationScope) -> _FailedTest | None:
+    """Find the `require`, or the test that leads to a `defer`, from which the lowering has derived a false conjunct."""
+    if part.span is not None or isinstance(part, Invoke) or source_of(part) is None:
+        return None
+    roles = {scope.system.variable(node.variable).role for node in parts_of(part) if isinstance(node, Read)}
+    if roles & {"channel", "kept", "due", "receipts", "time"}:  # These conjuncts are about messages or deadlines.
+        return None
+    flow = attempted_flow(rule, scope)
+    if flow.unmet is None:
+        return None
+    test, inner = flow.unmet
+    if test.span is not None:
+        false_parts = (one for one in conjuncts(test) if one.span is not None and not evaluate(one, inner))
+        return _FailedTest(next(false_parts, test), inner)
+    decision = flow.unmet_after
+    if constant_truth(test) is False and decision is not None and decision.condition.span is not None:
+        return _FailedTest(decision.condition, decision.scope, wanted=not decision.truth)
+    return None
 
 
 def _needed(rule: Rule, part: Expression, scope: EvaluationScope) -> tuple[str, bool]:
@@ -229,7 +264,7 @@ def _needed(rule: Rule, part: Expression, scope: EvaluationScope) -> tuple[str, 
     if isinstance(part, Invoke):
         return part.definition, False
     if written:
-        return f"{GET_PAST} {written}", False
+        return "to get past a `require`, `defer` or `choose` in its body", False
     if roles[:1] == ["timer"] and not isinstance(part, Read) and not _is_own_timer(rule, inside):
         return "the earlier timer to expire", False
     role = roles[0] if roles else ""

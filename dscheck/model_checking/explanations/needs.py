@@ -231,6 +231,44 @@ def provides(effects: Effects, need: Need) -> bool:
     return any(switch is None for switch in providing(effects, need))
 
 
+def may_address(rule: Rule, need: MessageNeed, scope: EvaluationScope) -> bool:
+    """Return whether the process that `scope` binds as `self` might send to the process that has the need.
+
+    Only a recipient that follows from `self` and the constants is ruled out, such as `others` or `Node[self + 1]`.
+    """
+
+    def is_known(expression: Expression, inner: EvaluationScope) -> bool:
+        reads_state = any(isinstance(part, Read | Invoke) for part in parts_of(expression))
+        return not reads_state and free_names(expression) <= inner.bindings.keys()
+
+    def recipients(effects: Effects, inner: EvaluationScope) -> Iterator[str]:
+        """Yield the name of the recipient of each send, or an empty string where it is not known."""
+        for effect in effects:
+            match effect:
+                case Note("sent", _, _, to) if isinstance(to.domain, Id) and is_known(to, inner):
+                    yield inner.system.process_name(to.domain.process, evaluate(to, inner))
+                case Note("sent"):
+                    yield ""
+                case LetIn(_, Apply("message", (Literal(kind), *_))) if kind != need.kind:
+                    pass
+                case LetIn(name, value, body) if is_known(value, inner):
+                    yield from recipients(body, inner.bind(name, evaluate(value, inner)))
+                case ForEach(name, over, body) | Choose(name, over, body) if is_known(over, inner):
+                    for element in elements(over, inner):
+                        yield from recipients(body, inner.bind(name, element))
+                case LetIn(_, _, body) | ForEach(_, _, body) | Choose(_, _, body):
+                    yield from recipients(body, inner)
+                case If(test, then, otherwise) if is_known(test, inner):
+                    yield from recipients(then if evaluate(test, inner) else otherwise, inner)
+                case If(_, then, otherwise):
+                    yield from recipients((*then, *otherwise), inner)
+
+    try:
+        return not need.receiver or any(name in ("", need.receiver) for name in recipients(rule.body, scope))
+    except StepFailed:
+        return True
+
+
 def would_meet(needs: Sequence[Need], rule: Rule, scope: EvaluationScope) -> bool:
     """Return whether a step with the arguments in `scope` would meet one of the needs, if its guard were true.
 

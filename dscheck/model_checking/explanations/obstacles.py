@@ -25,6 +25,7 @@ from dscheck.model_checking.explanations.needs import (
     field_tests,
     is_about_fields,
     is_constant,
+    may_address,
     provides,
     providing,
     would_meet,
@@ -315,7 +316,7 @@ class _Search:
                 tests.append(condition)  # Such as `r == round`.
             elif condition.span is not None or disabled.nearness < 0:
                 return None
-        scope = disabled.scope or scope_of(self._system, self._states[-1]).bind("self", disabled.index)
+        scope = disabled.scope or self._scope_at(disabled.index)
         fields = MessageFilter(rule, tuple(tests), scope) if tests else None
         return MessageNeed(rule.subject, disabled.who, disabled.missing_senders, fields)
 
@@ -340,12 +341,18 @@ class _Search:
             step
             for index in self._indices(rule, need)
             for variant in variants
+            if not isinstance(need, MessageNeed) or may_address(variant, need, self._scope_at(index))
             for step in self._disabled(variant, index, need)
             if not self._is_repeated(step)
         ]
         helpful = [step for step in steps if step.scope is not None and would_meet([need], step.rule, step.scope)]
         usable = [step for step in helpful if step.nearness >= 0] or steps
-        return min(usable, key=lambda step: (step.scope is None, step.remoteness), default=None)
+        receiver = need.receiver if isinstance(need, MessageNeed) else ""  # A reply seldom comes from oneself.
+        return min(usable, key=lambda step: (step.scope is None, step.remoteness, step.who == receiver), default=None)
+
+    def _scope_at(self, index: int) -> EvaluationScope:
+        """Return the scope of a process at the end of the run."""
+        return scope_of(self._system, self._states[-1]).bind("self", index)
 
     def _disabled(self, rule: Rule, index: int, need: Need) -> Iterator[DisabledStep]:
         """Yield the disabled steps of a rule at the end of the run, with arguments that would meet the need."""

@@ -62,7 +62,8 @@ def _contrast(check: ViolatedCheck, violation: Violation) -> Contrast | None:
         comparison = compare(system, run, violation.property, variant)
         if comparison.differences and _is_relevant(check.plan, partner, comparison):
             constants = {name: variant.settings[name] for name in _adopted_constants(check.plan, partner)}
-            return Contrast(partner.name, constants, comparison.differences[:_MAX_DIFFERENCES])
+            shown = comparison.most_telling(_MAX_DIFFERENCES)
+            return Contrast(partner.name, constants, shown)
     return None
 
 

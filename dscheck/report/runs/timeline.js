@@ -45,7 +45,8 @@
     if (items.length) series.push({ name, items, shape: SHAPES[at], radius: 2, style: `point ${outcome}` });
   });
   const core = [...lines, ...operations].filter((one) => one.core);
-  if (core.length) series.unshift({ name: "core", items: core, shape: SHAPES[0], radius: 9, style: "core" });
+  const CORE = "core: the events that show the result";
+  if (core.length) series.unshift({ name: CORE, items: core, shape: SHAPES[0], radius: 9, style: "core" });
 
   document.getElementById("legend").append(...series.map(({ name, shape, radius, style }) => make("span", {},
     makeSvg("svg", { width: 16, height: 16 }, makeSvg("path", { class: style, d: shape(8, 8, clamp(radius, 3, 6)) })),

@@ -135,7 +135,7 @@ def _restart_causes(cells: Sequence[SweepCell]) -> Iterator[str]:
 
 def _unnoticed_standstill(table: SweepTable) -> Iterator[str]:
     if timers := dict.fromkeys(name for row in table.rows for name in row.endless_timers):
-        subject = f"{', '.join(timers)} restarts itself" if len(timers) == 1 else f"{', '.join(timers)} restart"
+        subject = f"{', '.join(timers)} may restart {'itself' if len(timers) == 1 else 'themselves'}"
         yield (
             f"{subject}, so a fault that stops all progress may leave no deadlock. To notice it, add a liveness "
             "property such as `eventually done: …`."

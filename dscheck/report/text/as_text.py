@@ -9,7 +9,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.report.text.assumptions import caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
 from dscheck.report.text.met_results import met_lines, setting_words, usual_settings
-from dscheck.report.text.run_ending import deciding_first, deciding_run, with_length
+from dscheck.report.text.run_ending import deciding_first, deciding_run, uncounted_text, with_length
 from dscheck.report.text.status import (
     ANSWERED,
     KEY,
@@ -136,11 +136,12 @@ def _check_headline(file: FileResult, check: CheckResult, name_width: int, style
         return [headline(file, check, _expected(check), name_width=name_width, style=style)]
     run = deciding_run(check)
     left = LEFT + max(name_width, display_width(check.name)) + 2
-    first, *others = sentence_lines(check.reason, WIDTH - left) or [""]
+    reason = check.reason if run is None else check.reason + uncounted_text(run)
+    first, *others = sentence_lines(reason, WIDTH - left) or [""]
     line = _line_of_failed_warning(check) if run is None else run.line
     if not others and left + display_width(f"{first}  {file.path}:{line or check.line}") <= WIDTH:
         return [headline(file, check, first, line=line, name_width=name_width, style=style)]
-    below = (" " * LEFT + text for text in sentence_lines(check.reason, WIDTH - LEFT))
+    below = (" " * LEFT + text for text in sentence_lines(reason, WIDTH - LEFT))
     return [headline(file, check, "", line=line, name_width=name_width, style=style).rstrip(), *below]
 
 

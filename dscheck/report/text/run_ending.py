@@ -36,9 +36,14 @@ def length_text(counterexample: Counterexample) -> str:
     """Return `in 4 steps`, or for a lasso `stuck after 4 steps` or `a cycle after 4 steps`."""
     begins = counterexample.loop_from
     if begins is None:
-        return steps_text(counterexample.length)
+        return steps_text(counterexample.length) + uncounted_text(counterexample)
     after = f"after {counted(begins, 'step')}" if begins else "from the start"
-    return f"{'stuck' if counterexample.stops else 'a cycle'} {after}"
+    return f"{'stuck' if counterexample.stops else 'a cycle'} {after}{uncounted_text(counterexample)}"
+
+
+def uncounted_text(counterexample: Counterexample) -> str:
+    """Return the words that follow the length of a run which starts at the end of a scenario."""
+    return f" (not counting scenario {counterexample.starts_from})" if counterexample.starts_from else ""
 
 
 def with_length(subject: str, counterexample: Counterexample) -> str:

@@ -30,6 +30,7 @@ _MAX_FAULTS = 20  # The earlier ones are only counted.
 _MAX_OPERATIONS = 8
 _MAX_OTHER_REPLIES = 3
 _MAX_OPERATION_WIDTH = 60
+_MIN_TEXT_WIDTH = 30
 _TIME_OF_DAY = slice(len("2000-01-01T"), len("2000-01-01T00:00:00.000"))
 LABELS: dict[RunOutcome, tuple[str, Role]] = {
     RunOutcome.ACCEPTED: ("accepted", "good"),
@@ -250,7 +251,8 @@ def _fault_rows(run: RunResult) -> list[str]:
     if run.trace and (operations := _core_of(run)):
         rows = _among_operations(run, shown, operations)
     else:
-        rows = [f"{_name_of_log(run)}:{fault.line:<5} {fault_as_text(fault)}" for fault in shown]
+        places = (f"{_name_of_log(run)}:{fault.line:<5} " for fault in shown)
+        rows = [row for place, fault in zip(places, shown, strict=True) for row in _beside(place, fault_as_text(fault))]
     if len(relevant) > len(shown):
         rows.insert(0, f"… {len(relevant) - len(shown)} earlier")
     if later:
@@ -275,7 +277,15 @@ def _among_operations(run: RunResult, faults: Sequence[InjectedFault], operation
             text = text[: _MAX_OPERATION_WIDTH - 1] + "…"
         rows.append((witness.place.line, f"{trace}:{witness.place.line}", text))
     width = max(len(place) for _, place, _ in rows) + 2
-    return [pad(place, width) + text for _, place, text in sorted(rows, key=lambda row: row[0])]
+    rows.sort(key=lambda row: row[0])
+    return [line for _, place, text in rows for line in _beside(pad(place, width), text)]
+
+
+def _beside(place: str, text: str) -> Iterator[str]:
+    """Wrap a text in the room that remains to the right of its location."""
+    first, *others = sentence_lines(text, max(WIDTH - _LEFT - len(place), _MIN_TEXT_WIDTH)) or [""]
+    yield place + first
+    yield from (" " * len(place) + line for line in others)
 
 
 def _rows(label: str, rows: Iterable[str], style: Style) -> str:

@@ -16,11 +16,12 @@ from dscheck.model_checking.model.effects import Assert, Choose, Effects, ForEac
 from dscheck.model_checking.model.expressions import Apply, Bound, Expression
 from dscheck.model_checking.model.layout import State, layout_of
 from dscheck.model_checking.model.physical_time import NUMBERS
-from dscheck.model_checking.model.system import System
+from dscheck.model_checking.model.system import Rule, System
 from dscheck.model_checking.semantics.evaluate import (
     EvaluationScope,
     Failed,
     StepFailed,
+    alternatives,
     elements_of,
     evaluate,
     scope_of,
@@ -88,6 +89,7 @@ class Flow:
         failure: the statement that failed, if any.
         refuted: the condition of the assertion that failed, if any, with the state and names at that point.
         unmet: likewise for a false `require`, if the step is traced from a state in which it is not enabled.
+        unmet_after: the innermost decision that led to that `require`, or to a `defer`.
         reads: the slots of the state before the step that its statements read.
     """
 
@@ -99,6 +101,7 @@ class Flow:
     failure: Output | None = None
     refuted: tuple[Expression, EvaluationScope] | None = None
     unmet: tuple[Expression, EvaluationScope] | None = None
+    unmet_after: Decision | None = None
     reads: set[int] = field(default_factory=set)
 
     def assignments_of_locals(self, expression: Expression) -> list[Span]:
@@ -144,6 +147,14 @@ def flow_of(system: System, before: State, transition: Transition) -> Flow:
     return tracer.flow
 
 
+def attempted_flow(rule: Rule, scope: EvaluationScope) -> Flow:
+    """Trace a disabled step with the arguments in `scope`, taking the first alternative of each choice."""
+    tracer = _Tracer(scope.state, None)
+    with suppress(StepFailed, _Stopped):
+        tracer.run(rule.body, _Block(scope, {}, ()))
+    return tracer.flow
+
+
 def initial_flow(system: System, end: Failed | State) -> Flow:
     """Return the dependences of an initialisation that ends in this failure or unnormalised state."""
     undefined: State = (None,) * len(layout_of(system).slots)
@@ -170,9 +181,9 @@ class _Block:
 
 
 class _Tracer:
-    """Executes one path through a rule's body, given the values of its choices."""
+    """Executes one path through a rule's body, given the values of its choices, or None for the first ones."""
 
-    def __init__(self, state: State, choices: list[Value]) -> None:
+    def __init__(self, state: State, choices: list[Value] | None) -> None:
         self.flow = Flow()
         self._state = state
         self._choices = choices
@@ -212,10 +223,8 @@ class _Tracer:
                     reads = self._output(over, block).reads
                     for element in elements_of(self.value(over, block), over.domain):
                         self.run(body, block.bind(name, element, reads))
-                case Choose(_, over) if not self._choices:
-                    raise self._stop(over, block)
                 case Choose(name, over, body):
-                    self.run(body, block.bind(name, self._choices.pop(0), self._output(over, block).reads))
+                    self.run(body, block.bind(name, self._chosen(over, block), self._output(over, block).reads))
                 case LetIn(name, value, body):
                     if isinstance(value, Apply) and value.operator == "message":
                         self._built = value
@@ -228,6 +237,7 @@ class _Tracer:
                     raise self._stop(condition, block)
                 case Require(test) if not self.value(test, block):
                     self.flow.unmet = test, block.scope.at(self._state)
+                    self.flow.unmet_after = block.decisions[-1] if block.decisions else None
                     raise _Stopped
                 case Note("sent" | "dropped", message):
                     output = self._output(message, block)
@@ -236,6 +246,14 @@ class _Tracer:
                     self.flow.sends[self.value(message, block)] = output
                 case _:
                     pass
+
+    def _chosen(self, over: Expression, block: _Block) -> Value:
+        choices = self._choices
+        if choices is None:
+            choices = list(alternatives(over, block.scope.at(self._state)))
+        if not choices:
+            raise self._stop(over, block)
+        return choices.pop(0)
 
     def _write(self, write: Write, block: _Block) -> None:
         slot = block.scope.layout.slot(write.variable, tuple(self.value(index, block) for index in write.indices))

@@ -41,6 +41,7 @@ from dscheck.model_checking.semantics.evaluate import EvaluationScope, evaluate
 from dscheck.model_checking.semantics.explaining.explanation_elements import (
     Side,
     choice_line,
+    closest_non_member,
     deciding_choices,
     is_plain_copy,
     member_lines,
@@ -61,6 +62,7 @@ from dscheck.model_checking.semantics.explaining.explanation_lines import (
 from dscheck.model_checking.semantics.explaining.explanation_trees import Node, distinct_leaves, with_children
 
 _COMPARISONS = frozenset({"==", "!=", "<", "<=", ">", ">="})
+_TRUTH_TESTS = frozenset({">", "!=", "length"})
 _MONOTONE = frozenset({"length", "+", "*", "/", "union", "min", "max"})  # A small result is due to small operands.
 _QUIESCENCE = frozenset({"quiet", "silence"})  # the built-in definitions which say that nothing can happen
 
@@ -91,6 +93,8 @@ class Explainer:
                 yield from headed_by(formula, scope, self._algorithm_inputs(value, scope))
             case Connective():
                 yield from self._connective(formula, scope)
+            case Apply() if (tested := _tested_for_truth(formula)) is not None:
+                yield from self._value(tested, scope)
             case Apply("not", (negated,)) if formula.span is not None and negated.span == formula.span:
                 # The user wrote one operator, such as `not in`, so the negated part gets no line.
                 explain = self._operands if isinstance(negated, Apply) else self._variables_behind
@@ -219,6 +223,9 @@ class Explainer:
                 yield from self._value(expression.over, scope)
             case Collected():
                 yield from member_lines(expression, scope, is_smaller_side=self.is_smaller_side)
+                if (closest := closest_non_member(expression, scope)) is not None:
+                    because = self.reasons(closest.quantifier.body, closest.body_scope)
+                    yield choice_line([closest], because, is_true=False)
             case Read(variable) if not variable.startswith(LIVENESS_FLAG):  # A flag has the span of its formula.
                 yield from variable_lines(expression, scope)
             case Bound(name) if name in self.arguments:
@@ -277,6 +284,22 @@ class Explainer:
             yield from argument
         else:
             yield with_children(line, argument)
+
+
+def _tested_for_truth(formula: Apply) -> Expression | None:
+    """Return the number, collection or optional value that the spec uses as a condition, as in `if queue:`.
+
+    The comparison that stands for it was never written, so it has the same location as that value.
+    """
+    if formula.span is None:
+        return None
+    inner: Expression = formula
+    while isinstance(inner, Apply) and inner.operator in _TRUTH_TESTS and inner.span == formula.span:
+        inner = inner.arguments[0]
+    if inner.span is None or inner.domain == Bool():
+        return None
+    written = (*inner.span.calls, inner.span)[0]
+    return inner if (written.start, written.end) == (formula.span.start, formula.span.end) else None
 
 
 def _substituted_parameter(use: Literal | Bound, scope: EvaluationScope) -> Iterator[Node]:

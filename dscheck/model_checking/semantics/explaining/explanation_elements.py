@@ -14,7 +14,7 @@ from dataclasses import replace
 from enum import Enum, auto
 
 from dscheck.base.record import record
-from dscheck.model_checking.model.domains import Domain, Id, Value, element_of
+from dscheck.model_checking.model.domains import Bool, Domain, Id, Value, element_of
 from dscheck.model_checking.model.expressions import Bound, Collected, Expression, Quantified
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, elements
 from dscheck.model_checking.semantics.explaining.display_names import written_binder
@@ -160,6 +160,16 @@ def member_lines(collected: Collected, scope: EvaluationScope, *, is_smaller_sid
         yield Node(name, listing, variables=variables, subject=Subject.NAME, shows_status_of=crashed)
     elif collected.span is not None:
         yield replace(expression_line(collected, scope), variables=variables)
+
+
+def closest_non_member(collected: Collected, scope: EvaluationScope) -> Choice | None:
+    """If no element passes the filter of a count or comprehension, return the one that comes closest."""
+    if collected.condition is None or collected.condition.span is None or is_generated(collected.name):
+        return None
+    some_passes = Quantified("exists", collected.name, collected.over, collected.condition, Bool(), collected.span)
+    if value_of(some_passes, scope) is not False:
+        return None
+    return next(iter(non_witnesses(some_passes, scope, only_closest=True)), None)
 
 
 def _members(

@@ -23,6 +23,7 @@ from dscheck.base.limits import SearchEnd
 from dscheck.base.source import on_one_line
 from dscheck.base.wording import listed
 from dscheck.model_checking.model.analysis.folding import constant_truth
+from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.model.lower import lower
 from dscheck.model_checking.model.lowering.context import TRUE, negation
 from dscheck.model_checking.model.system import Property, System
@@ -38,11 +39,12 @@ from dscheck.model_checking.verdicts.vacuity.implicit_premises import (
     speaks_of_crashes,
     with_all_up,
 )
-from dscheck.model_checking.verdicts.vacuity.triggers import unchecked_endless_timers
+from dscheck.model_checking.verdicts.vacuity.triggers import trigger_of, unchecked_endless_timers
 from dscheck.results.verdict import Caution, Outcome
 
 _NO_END = (DEADLOCK, RUN_ENDS)  # is in `Exploration.unexercised` if the search has found no end
 _MAX_TIMERS = 2
+_MAX_LISTED_STATES = 1000
 
 
 def with_timed_ends(check: RunningCheck, exploration: Exploration) -> Exploration:
@@ -134,11 +136,46 @@ def endless_run_remarks(system: System, exploration: Exploration) -> Iterator[Ca
         return
     has_warning = exploration.end is SearchEnd.EXHAUSTED and any(final_cautions(system, exploration))
     timers = [] if has_warning else unchecked_endless_timers(system)
+    repeating = _repeating_timers(system, exploration) if timers else None
+    if repeating is not None:
+        timers = [timer for timer in timers if timer in repeating]
     if timers:
         verb = "restarts itself" if len(timers) == 1 else "restart themselves"
+        if repeating is None:
+            verb = "may restart itself" if len(timers) == 1 else "may restart themselves"
         yield Caution(
             "remark", f"{listed(timers, _MAX_TIMERS)} {verb}, and only a liveness property checks endless runs"
         )
+
+
+def _repeating_timers(system: System, exploration: Exploration) -> set[str] | None:
+    """Return the timers that fire on some cycle of states, or None if there are too many states to list.
+
+    The rules alone do not show that a counter, such as a last view, ends the restarts.
+    """
+    statistics = exploration.statistics
+    if exploration.end is not SearchEnd.EXHAUSTED or statistics.pruned or statistics.states > _MAX_LISTED_STATES:
+        return None
+    from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
+    from dscheck.model_checking.search.components import components
+    from dscheck.model_checking.search.small_searches import reachable
+    from dscheck.model_checking.search.stepper import Formulas
+
+    stepper = GeneratedStepper(system, Formulas())
+
+    def steps(state: State) -> Iterator[tuple[int, State]]:
+        return ((rule, stepper.normalise(raw)) for rule, raw, _, _ in stepper.edges(state) if raw is not None)
+
+    states, transitions = reachable(stepper.initial()[0], steps, _MAX_LISTED_STATES)
+    if len(states) > _MAX_LISTED_STATES:
+        return None
+    successors: dict[State, list[State]] = {state: [] for state in states}
+    for before, _, after in transitions:
+        successors[before].append(after)
+    numbered = enumerate(components(states, successors.__getitem__))
+    component_of = {state: number for number, members in numbered for state in members}
+    repeated = {rule for before, rule, after in transitions if component_of[before] == component_of[after]}
+    return {trigger_of(system.rules[rule])[0] for rule in repeated if system.rules[rule].kind == "timeout"}
 
 
 def _final_of(system: System) -> Property | None:

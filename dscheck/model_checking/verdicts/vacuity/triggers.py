@@ -38,7 +38,7 @@ def never_runs(system: System, side: Side) -> str:
 
 
 def unchecked_endless_timers(system: System) -> list[str]:
-    """Return the timers that restart themselves, such as `Primary.beat`, unless a property checks endless runs."""
+    """Return the timers that may restart themselves, such as `Primary.beat`, unless a property checks endless runs."""
     if any(prop.claim in {Claim.LIVENESS, Claim.QUANTITY} or prop.kind == "within" for prop in system.properties):
         return []
     if not any(rule.kind == "timeout" for rule in system.rules):
