@@ -2,9 +2,16 @@
 
 A loop visits a snapshot. Python visits the collection itself, so `for x in l: l.append(y)` also reaches `y`.
 Assignments to a `var` keep that meaning. Methods, `del`, views and plain locals must not differ from Python.
+
+Likewise, an argument is a copy here, but shared in Python. If `h(log)` runs `log.append(1)` and then reads its
+parameter, Python would see the new element.
+
+A *place* is a variable with the indices and fields that follow it, such as `m[k].acks`. The *depth* of a change is the
+number of those steps that lead to the object which it modifies.
 """
 
 from collections.abc import Iterator
+from itertools import chain
 
 from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
@@ -33,27 +40,42 @@ def check_visited_collections(body: syntax.Block, environment: Environment) -> N
 
 def check_arguments(body: syntax.Block, environment: Environment) -> None:
     """Report a call `h(log)` of a helper that calls a method on `log`, and then reads its parameter, a copy."""
-    changes = environment.changes
     for call in walk(body):
-        helper = changes.definitions.get(call.helper.name) if isinstance(call, syntax.CallHelper) else None
-        if not isinstance(call, syntax.CallHelper) or helper is None:
+        if isinstance(call, syntax.CallHelper):
+            _check_call(call, environment)
+
+
+def _check_call(call: syntax.CallHelper, environment: Environment) -> None:
+    changes = environment.changes
+    helper = changes.definitions.get(call.helper.name)
+    if helper is None:
+        return
+    code = helper.body.statements if isinstance(helper.body, syntax.FunctionBody) else helper.body
+    statements = code if isinstance(code, tuple) else (code,)
+    for parameter, argument in zip(helper.parameters, call.arguments, strict=False):
+        place = place_of(argument)
+        if place is None or place.root not in changes.state:
             continue
-        code = helper.body.statements if isinstance(helper.body, syntax.FunctionBody) else helper.body
-        statements = code if isinstance(code, tuple) else (code,)
-        for parameter, argument in zip(helper.parameters, call.arguments, strict=False):
-            place = place_of(argument)
-            for position, statement in enumerate(statements):
-                later = statements[position + isinstance(statement, syntax.CallMethod | syntax.Delete) :]
-                if place is None or syntax.Name(parameter.name.name) not in walk(later):
-                    break
-                for change in changes.within(statement):
-                    if (
-                        change.is_method
-                        and place.root in changes.state
-                        and _overlaps(change, place)
-                        and change.depth >= len(place.steps)
-                    ):
-                        _report_argument(change, argument, environment)
+        earlier = _before_last_read(statements, parameter.name.name)
+        for change in chain.from_iterable(map(changes.within, earlier)):
+            if _changes_in_place(change, place):
+                _report_argument(change, argument, environment)
+
+
+def _before_last_read(statements: tuple[object, ...], name: str) -> tuple[object, ...]:
+    """Return the first statements, as long as `name` may be read after their changes."""
+    for position, statement in enumerate(statements):
+        # A method call or `del` reads its operands before its change. Other statements may also read them afterwards.
+        changes_last = isinstance(statement, syntax.CallMethod | syntax.Delete)
+        later = statements[position + 1 :] if changes_last else statements[position:]
+        if syntax.Name(name) not in walk(later):
+            return statements[:position]
+    return statements
+
+
+def _changes_in_place(change: Change, place: Place) -> bool:
+    """Return whether a method modifies the object at a place or a part of it, instead of replacing that object."""
+    return change.is_method and _overlaps(change, place) and change.depth >= len(place.steps)
 
 
 def _report_argument(change: Change, argument: syntax.Expression, environment: Environment) -> None:
@@ -108,6 +130,10 @@ def _before_next_iteration(block: syntax.Block) -> tuple[object, ...]:
 
 
 def _disturbs(change: Change, visited: Place, binder: syntax.Binder, *, is_view: bool) -> bool:
+    """Return whether a change could affect what the later iterations of a Python loop over `visited` see.
+
+    Writing to the current entry, as in `for k in m: m[k] = 0`, does not. Deleting that entry does.
+    """
     depth = len(visited.steps)
     steps = change.place.steps
     if not _overlaps(change, visited):
