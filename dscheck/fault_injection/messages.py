@@ -14,6 +14,7 @@ The verified file is the run's log, unless the run file names a *trace file* tha
 """
 
 from collections.abc import Iterable
+from enum import Enum, auto
 from math import inf
 from pathlib import Path
 from typing import Self
@@ -24,6 +25,40 @@ from dscheck.fault_injection.output.run_log import LogPrefix
 from dscheck.traces.run_results import InjectedFault, OutputLine, ProblemKind, RunOutcome, RunVerdict, WorkloadSummary
 
 LOG_NAME = "run.log"
+
+
+class Symptom(Enum):
+    """A way in which a run fails without violating a rule."""
+
+    EXIT = auto()
+    EXIT_AFTER_RESTART = auto()
+    FORBIDDEN_LINE = auto()
+    LATE_RESTART = auto()
+    LATE_FINAL_COMMAND = auto()
+    STALL = auto()
+    STALL_AFTER_FAULTS = auto()
+    UNREADABLE_STORE = auto()
+
+
+class Failure(str):
+    """The `problem` of a failed run, with the facts by which shrinking recognises the same failure in another run.
+
+    Attributes:
+        signature: the symptom, the name of the process without its digits, and the signal that ended it. So the exits
+            of `n1` and `n2` count as one failure, but not those of `n1` and `proxy`.
+    """
+
+    __slots__ = ("signature",)
+    signature: tuple[Symptom, str, int]
+
+    def __new__(cls, text: str, symptom: Symptom, process: str = "", signal: int = 0) -> Self:
+        """Build the problem from its sentence."""
+        failure = super().__new__(cls, text)
+        failure.signature = symptom, "".join(letter for letter in process if not letter.isdecimal()), signal
+        return failure
+
+    def __reduce__(self) -> tuple[type[Self], tuple[object, ...]]:
+        return type(self), (str(self), *self.signature)
 
 
 class RunEnded(Exception):

@@ -7,7 +7,6 @@ Isolating Failure-Inducing Input", 2002). A real program's timing varies, so eac
 """
 
 import json
-import re
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing
@@ -16,6 +15,7 @@ from math import ceil
 
 from dscheck.base.wording import counted
 from dscheck.fault_injection.judging.verifier import Verifier
+from dscheck.fault_injection.messages import Failure
 from dscheck.fault_injection.series import Series, worker_servers
 from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict, ShrunkScript
 
@@ -24,7 +24,6 @@ Script = tuple[str, ...]
 _TRIES = 3  # of each candidate
 _RELIABLE = 2  # failures among those tries
 _MAX_RUNS = 30  # No candidate begins after so many.
-_NUMBER = re.compile(r"\d+")
 
 
 class Search:
@@ -144,4 +143,6 @@ def is_same_failure(verdict: RunVerdict, original: RunVerdict) -> bool:
         return False
     if original.violated_rules:
         return not set(original.violated_rules).isdisjoint(verdict.violated_rules)
-    return _NUMBER.sub("", verdict.problem) == _NUMBER.sub("", original.problem)
+    if isinstance(verdict.problem, Failure) and isinstance(original.problem, Failure):
+        return verdict.problem.signature == original.problem.signature
+    return verdict.problem == original.problem

@@ -1,5 +1,6 @@
 """`faults.script` names the faults of a run, and `--shrink` looks for the shortest one that repeats a failure."""
 
+import pickle
 from itertools import cycle
 from types import SimpleNamespace
 
@@ -10,6 +11,7 @@ from dscheck.cli.run import parse_verify_options
 from dscheck.fault_injection.faults.schedule import plan_faults
 from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.judging.verifier import Verifier
+from dscheck.fault_injection.messages import Failure, Symptom
 from dscheck.fault_injection.network.resource import Networks
 from dscheck.fault_injection.run_file.scripts import script_of
 from dscheck.fault_injection.shrinking import Search, is_same_failure
@@ -169,6 +171,11 @@ def failure(rule=None, problem="", **fields):
     return RunVerdict(fields.pop("outcome", RunOutcome.FAILED), problem, verification=verification, **fields)
 
 
+def exit_of(name, signal=0):
+    problem = Failure(f"node {name} exited", Symptom.EXIT, name, signal)
+    return failure(problem=pickle.loads(pickle.dumps(problem)))  # as it comes from the worker
+
+
 @pytest.mark.parametrize(
     ("verdict", "original", "is_same"),
     [
@@ -176,8 +183,10 @@ def failure(rule=None, problem="", **fields):
         (failure("other"), failure("one"), False),
         (failure("one", faults_before=0), failure("one"), False),
         (failure("one", outcome=RunOutcome.UNKNOWN), failure("one"), False),
-        (failure(problem="node 1 exited"), failure(problem="node 2 exited"), True),
-        (failure(problem="progress has stopped"), failure(problem="node 2 exited"), False),
+        (exit_of("n1"), exit_of("n2"), True),
+        (exit_of("n1"), exit_of("proxy"), False),
+        (exit_of("n1"), exit_of("n1", signal=11), False),
+        (failure(problem=Failure("progress has stopped", Symptom.STALL)), exit_of("n2"), False),
     ],
 )
 def test_only_the_same_failure_counts(verdict, original, is_same):

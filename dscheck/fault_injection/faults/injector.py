@@ -23,7 +23,7 @@ from random import Random
 from dscheck.base.record import mutable
 from dscheck.fault_injection.fault import Hit
 from dscheck.fault_injection.faults.schedule import PlannedFault
-from dscheck.fault_injection.messages import Job, RunEnded
+from dscheck.fault_injection.messages import Failure, Job, RunEnded, Symptom
 from dscheck.fault_injection.output.excerpts import last_lines
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.fault_injection.processes.cluster import Cluster
@@ -149,7 +149,8 @@ class Injector:
             problem = f"node {node} did not {config.readiness_of(node)} within {config.patience:g} s of its restart"
             remedy = "If it is only slow, raise `patience`."
             output = last_lines(self._cluster.log, node, config.commands)
-            raise RunEnded(RunOutcome.FAILED, problem, remedy, output, ProblemKind.LATE)
+            failure = Failure(problem, Symptom.LATE_RESTART, node)
+            raise RunEnded(RunOutcome.FAILED, failure, remedy, output, ProblemKind.LATE)
 
     def _begin(
         self, fault: PlannedFault, victims: tuple[str, ...], trigger: str | None, verified_before: bool | None

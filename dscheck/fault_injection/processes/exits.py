@@ -22,7 +22,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from dscheck.fault_injection.config import FINALLY, RunConfig
-from dscheck.fault_injection.messages import RunEnded
+from dscheck.fault_injection.messages import Failure, RunEnded, Symptom
 from dscheck.fault_injection.output.excerpts import last_lines, last_lines_of_all, lines_up_to
 from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.run_log import Line, RunLog
@@ -54,9 +54,12 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
     if code == 0 and (is_final_command or name in config.clients or (name in config.may_exit and name in seen.ready)):
         return
     problem = f"{config.title_of(name)} {describe_exit(code)}"
+    ending_signal = max(0, -code)
+    symptom = Symptom.EXIT
     if is_final_command:
         outcome = RunOutcome.INVALID if code in _NOT_EXECUTED else RunOutcome.FAILED
-        raise RunEnded(outcome, problem, output=last_lines(log, name, config.commands))
+        failure = Failure(problem, symptom, name, ending_signal)
+        raise RunEnded(outcome, failure, output=last_lines(log, name, config.commands))
     remedy = ""
     if name in config.clients:
         remedy = "A client must survive the faults: let it catch errors and timeouts, and try again."
@@ -65,6 +68,7 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
             remedy = f'If it may do so, write may_exit = ["{name}"].'
     elif name in seen.restarted:
         problem += " after its restart"
+        symptom = Symptom.EXIT_AFTER_RESTART
     else:
         problem += " before it was ready"
         output = [line.text for line in last_lines(log, name)]
@@ -76,7 +80,8 @@ def require_allowed_exit(config: RunConfig, seen: Observations, log: RunLog, nam
             )
     if is_in_setup(config, seen, name):
         raise RunEnded(RunOutcome.INVALID, problem, remedy, last_lines(log, name))
-    raise RunEnded(RunOutcome.FAILED, problem, remedy, last_lines(log, name, config.commands))
+    failure = Failure(problem, symptom, name, ending_signal)
+    raise RunEnded(RunOutcome.FAILED, failure, remedy, last_lines(log, name, config.commands))
 
 
 def remedy_for_early_exit(folder: Path, code: int, output: Sequence[str]) -> str:
@@ -98,7 +103,9 @@ def forbidden_line(config: RunConfig, log: RunLog, line: Line) -> RunEnded:
     """Return the exception that fails the run because a process has printed the line in `fail_on`."""
     assert config.fail_on is not None
     problem = f"{config.title_of(line.name)} printed `{config.fail_on.text}`, which `fail_on` forbids"
-    return RunEnded(RunOutcome.FAILED, problem, output=lines_up_to(log, line))
+    return RunEnded(
+        RunOutcome.FAILED, Failure(problem, Symptom.FORBIDDEN_LINE, line.name), output=lines_up_to(log, line)
+    )
 
 
 def require_open_output(config: RunConfig, output: SharedOutput, log: RunLog) -> None:

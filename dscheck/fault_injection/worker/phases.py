@@ -35,7 +35,7 @@ from dscheck.fault_injection.judging.advice import FLUSH, may_be_settled
 from dscheck.fault_injection.judging.killed_clients import KilledClients
 from dscheck.fault_injection.judging.rhythm import own_interval
 from dscheck.fault_injection.judging.verdicts import Attempt, Evidence, attempt_of, judge
-from dscheck.fault_injection.messages import Job, RunEnded, Status, Verification
+from dscheck.fault_injection.messages import Failure, Job, RunEnded, Status, Symptom, Verification
 from dscheck.fault_injection.output.excerpts import last_lines, last_lines_of_all
 from dscheck.fault_injection.output.own_lines import OWN_EVENTS, WORKLOAD_ENDS
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
@@ -313,7 +313,8 @@ class Run:
                 notes.append("If a settled system prints nothing, as after an election, remove `progress`.")
             self._last_progress = list(seen.progress)
             output = last_lines_of_all(config, self._cluster.log, since=seen.progress[-1])
-            return RunVerdict(RunOutcome.FAILED, problem, ProblemKind.STALLED, output, notes=tuple(notes))
+            failure = Failure(problem, Symptom.STALL_AFTER_FAULTS if config.faults.count else Symptom.STALL)
+            return RunVerdict(RunOutcome.FAILED, failure, ProblemKind.STALLED, output, notes=tuple(notes))
         if config.faults.count == 0:
             return None
         workload = "clients" if config.clients else "nodes"
@@ -341,8 +342,9 @@ class Run:
         if not cluster.wait(lambda: FINALLY not in cluster.running, config.patience):
             problem = f"{config.title_of(FINALLY)} did not finish within {config.patience:g} s"
             output = last_lines(cluster.log, FINALLY, config.commands)
+            failure = Failure(problem, Symptom.LATE_FINAL_COMMAND)
             raise RunEnded(
-                RunOutcome.FAILED, problem, "If it is only slow, raise `patience`.", output, ProblemKind.LATE
+                RunOutcome.FAILED, failure, "If it is only slow, raise `patience`.", output, ProblemKind.LATE
             )
 
     def _await_first_work(self) -> bool:

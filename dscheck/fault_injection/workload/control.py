@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from dscheck.fault_injection.config.workload import DRIVER, HISTORY_NAME, WorkloadSettings
-from dscheck.fault_injection.messages import Job, RunEnded
+from dscheck.fault_injection.messages import Failure, Job, RunEnded, Symptom
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.workload.anomalies import INVENTED, STALE, anomaly_of, sentence_of
 from dscheck.fault_injection.workload.messages import (
@@ -134,7 +134,10 @@ class WorkloadControl:
             return None
         if queries := sorted(successes.keys() & NOTHING_FOUND):
             return _changed_reply(queries[0], successes[queries[0]], state)
-        return replace(_ended(RunOutcome.FAILED, state.problem).verdict, problem_kind=ProblemKind.STALLED)
+        verdict = _ended(RunOutcome.FAILED, state.problem).verdict
+        if state.phase is Phase.UNREADABLE:
+            verdict = replace(verdict, problem=Failure(verdict.problem, Symptom.UNREADABLE_STORE))
+        return replace(verdict, problem_kind=ProblemKind.STALLED)
 
     def summary(self) -> WorkloadSummary | None:
         """Return what the clients have done so far, or None if the trial has not succeeded."""
