@@ -4,6 +4,7 @@ import re
 from functools import partial
 from pathlib import Path
 
+import log_layouts
 from service_logs import SERVICES, log_lines
 from workloads import (
     MODELS,
@@ -252,6 +253,27 @@ RULES = Table(
     {"default": ""},
 )
 
+
+def _in_layout(story: log_layouts.Story, layout: log_layouts.Layout, *rules: str) -> Workload:
+    log = {"run.log": partial(log_layouts.lines_in_layout, story, layout, 200_000)}
+    if not rules:
+        return Workload("verify run.log", log)
+    return Workload("verify run.log --rules rules.dsc", log | {"rules.dsc": lambda: (f"{line}\n" for line in rules)})
+
+
+LAYOUTS = Table(
+    "200,000 lines in the layouts of common loggers",
+    {
+        "text": _in_layout(log_layouts.jobs, log_layouts.text, *log_layouts.TEMPLATES, log_layouts.DEADLINE),
+        "logfmt": _in_layout(log_layouts.jobs, log_layouts.logfmt, *log_layouts.TEMPLATES, log_layouts.DEADLINE),
+        "docker": _in_layout(log_layouts.jobs, log_layouts.docker, *log_layouts.TEMPLATES, log_layouts.DEADLINE),
+        "fields": _in_layout(log_layouts.jobs_with_fields, log_layouts.record, log_layouts.DEADLINE),
+        "mutex": _in_layout(log_layouts.mutex, log_layouts.text),
+        "vectors": _in_layout(log_layouts.vectors, log_layouts.text),
+    },
+    {"default": ""},
+)
+
 TABLES = {
     "cores": CORES,
     "histories": HISTORIES,
@@ -262,4 +284,5 @@ TABLES = {
     "proofs": PROOFS,
     "probabilities": PROBABILITIES,
     "rules": RULES,
+    "layouts": LAYOUTS,
 }

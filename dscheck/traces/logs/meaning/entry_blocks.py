@@ -36,6 +36,7 @@ class EntryBlock(ABC):
     """
 
     is_prose = False  # as for a `LogEntry`
+    has_all_fields = False  # whether it knows the pairs in each message without `read_fields`
 
     def __init__(self, block: LineBlock, lines: list[str], texts: list[str], unusual: list[int]) -> None:
         self.first_line = block.first_line

@@ -22,6 +22,7 @@ from dscheck.traces.logs.meaning.detection.node_keys import NODE_KEYS
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, Writer
 from dscheck.traces.logs.meaning.entries import RECORD_START, Layout, Line, LogEntry, Selection
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records, sample_lines
+from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.envelope_blocks import GoBlock
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.node_logs import NodeLogs
@@ -29,13 +30,15 @@ from dscheck.traces.logs.meaning.plain_lines import Heads
 from dscheck.traces.logs.meaning.prefilter import Prefilter
 from dscheck.traces.logs.meaning.prefixed_blocks import needs_stripping, read_behind_prefixes
 from dscheck.traces.logs.meaning.relevance import Relevance, signal_query
+from dscheck.traces.logs.meaning.shape_plans import ShapePlans
+from dscheck.traces.logs.meaning.shaped_blocks import ShapedBlock
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.syntax.fields import is_valid
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, leading_time
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TEXT, leading_time
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
 from dscheck.traces.logs.syntax.signals import repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
@@ -70,6 +73,7 @@ _KEYS_OF_NAMES = ("action", "event")
 _MAX_WHOLE_RECORDS = 2000  # events that keep all their fields for diagrams, beside one for each set of keys
 _RECORDS_IN_BLOCK = 5000  # of an export
 _FEW_EVENTS = 0.1  # of the lines of a block
+_NEARLY_ALL = 0.98  # of the lines of a block
 _MAX_REPEATS = 1_000_000  # entries that syslog's summaries may add to a file
 
 
@@ -141,6 +145,8 @@ class Extraction:
         self._no_captures = (
             declared_captures(template_of(OTHER_LINE, OTHER_LINE, 0), {}, {}) if rules.has_fields else {}
         )
+        self._plans = ShapePlans(EntryParts())
+        self._had_regular_shapes = False  # in the previous block
         self._heads = Heads()
         self._heads_in_envelopes = Heads(needs_dates=False)
         self._layouts: dict[tuple[str, ...], Layout | None] = {}
@@ -425,6 +431,36 @@ class Extraction:
         if go.times:
             payloads = self._payload_columns(block, is_dated=any(go.times))
             return payloads and GoBlock(payloads, go, self.skipped)
+        # Text and JSON have readers that do not depend on their words, but only plans give the fields of every line.
+        tries_layout_first = not (self._had_regular_shapes or self._needs_native_events)
+        if tries_layout_first and (columns := self._by_layout(block)):
+            return columns
+        if not self._reads_all() and self._has_few_events(block):  # The prefilter skips the other lines unparsed.
+            self._had_regular_shapes = False
+            return None
+        planned = [(shape, plan) for shape, plan in self._plans.of(block) if self._suits_columns(plan.entry)]
+        share = sum(len(shape.indices) for shape, _ in planned) / block.line_count
+        self._had_regular_shapes = share >= _NEARLY_ALL
+        if not (self._had_regular_shapes or tries_layout_first) and (columns := self._by_layout(block)):
+            return columns
+        return ShapedBlock(block, planned, prefers_preamble=self.needs.names_level) if 2 * share > 1 else None
+
+    def _suits_columns(self, entry: LogEntry) -> bool:
+        """Return whether the columns of a block have all that `add` would use of an entry."""
+        text, *other_texts = entry.texts
+        if entry.native and self._order_fields(entry):
+            return False
+        if not self._templates:
+            has_two_names = sum(key in entry.record for key in _KEYS_OF_NAMES) > 1
+            return not has_two_names and entry.wrapper.keys().isdisjoint(_KEYS_OF_NAMES)
+        is_logfmt = TEXT in entry.record and text is not entry.text
+        may_span_pairs = is_logfmt and any("=" in template.text for template in self._templates)
+        has_raw_escapes = TEXT not in entry.record and text is entry.text and "\\" in text
+        may_continue_phrase = self._matcher.phrases.templates and entry.is_prose and entry.heading[1] is None
+        return not (other_texts or may_span_pairs or has_raw_escapes or may_continue_phrase)
+
+    def _by_layout(self, block: LineBlock) -> EntryBlock | None:
+        """Read a block of text or of JSON with messages, or return None if it has another layout."""
         if not needs_stripping(block):
             return self._payload_columns(block, is_dated=False)
         if not self._reads_all() and self._has_few_events(block):  # The prefilter skips the other lines unstripped.
@@ -475,17 +511,26 @@ class Extraction:
             regular = matches.without(block.irregular)
             self._add_columns(block, regular.indices, regular)
         rest = block.regular(others)
+        unread = rest
         if needs.all_lines:
             self._add_columns(block, rest, None)
-        elif rest:
-            self.skipped.add(min(block.numbers(rest)), len(rest))
+            unread = []
+        elif self._needs_native_events and block.has_all_fields:
+            events = block.with_fields(rest)
+            self._add_columns(block, events, None)
+            unread = list(filterfalse(set(events).__contains__, rest))
+        if unread:
+            numbers = block.numbers(unread)
+            self.skipped.add(min(numbers), len(unread))
             if needs.ends:
-                self.table.add_times(block.numbers(rest), block.times(rest), block.time_key(rest[0]), is_in_order=False)
+                self.table.add_times(numbers, block.times(unread), block.time_key(unread[0]), is_in_order=False)
         if printed:
             self.printed.add_other_lines(block, sorted(set(rest).intersection(printed)))
 
     def _examine_fields(self, block: EntryBlock, printed: Sequence[int]) -> None:
         """Find the lines whose fields matter even if they match no template."""
+        if block.has_all_fields:
+            return
         texts = block.texts
         if self._needs_native_events:
             block.irregular.update(at for at, text in enumerate(texts) if "=" in text or "{" in text)

@@ -41,6 +41,8 @@ class MessageKeys:
         The first line with each new key is marked irregular, and so is parsed in full. A rule that misspells the key
         can then be given a suggestion.
         """
+        if block.has_all_fields:
+            return
         texts = block.texts
         indices = [at for at in indices if "=" in texts[at] or "{" in texts[at]]
         new = keys_in(map(texts.__getitem__, indices)) - self._harmless

@@ -39,6 +39,7 @@ REDUCTION_TESTS = (
 )
 TRACE_TESTS = (
     "logs/syntax/test_bulk_reading.py",
+    "logs/syntax/test_line_shapes.py",
     "histories/test_native_linearizability.py",
     "histories/test_isolation_oracle.py",
 )
@@ -55,7 +56,7 @@ SELECTED = (
     " or test_guided_tables or (test_scout and threads)"
     " or (test_local_states and not many)"
     " or (probabilistic and not many and not storm)"
-    " or ((bulk_reading or native_linearizability) and not many)"
+    " or ((bulk_reading or line_shapes or native_linearizability) and not many)"
     " or (canonical_search and not seeds1) or (sparse_shuffled and 100 and serializable)"
 )
 # ThreadSanitizer makes Python many times slower, and finds nothing in a test with one thread.

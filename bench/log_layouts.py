@@ -1,0 +1,83 @@
+"""Healthy logs of five nodes in the layouts of common loggers. Half of their lines are not events."""
+
+import json
+import random
+from collections.abc import Callable, Iterator
+from datetime import datetime, timedelta
+from itertools import count, islice
+from typing import Any
+
+NODES = [f"n{number}" for number in range(1, 6)]
+START = datetime.fromisoformat("2026-05-11T00:00:00")
+NOISE = ("GET /health 200 in {} us", "pool has {} idle connections", "flushed {} bytes to disk")
+DEADLINE = "rule holds: forall a in asks: exists b in done: b.id == a.id and b.ts - a.ts <= 5s"
+TEMPLATES = ('event asks = "request {id} received for {key}"', 'event done = "request {id} completed for {key}"')
+
+Line = tuple[str, str, dict[str, Any]]  # the node, the message and the fields
+Story = Callable[[random.Random], Iterator[Line]]
+Layout = Callable[[str, str, str, dict[str, Any]], str]  # given the time and the parts of a `Line`
+
+
+def jobs(chance: random.Random) -> Iterator[Line]:
+    """Requests and their completions, with their ids in the messages."""
+    for node, _, job in jobs_with_fields(chance):
+        yield node, f"request {job['id']} {'received' if job['event'] == 'asks' else 'completed'} for {job['key']}", {}
+
+
+def jobs_with_fields(chance: random.Random) -> Iterator[Line]:
+    """Requests and their completions, with their ids in fields."""
+    while True:
+        node = chance.choice(NODES)
+        job = {"id": f"r{chance.getrandbits(60):015x}", "key": f"k{chance.randrange(1000)}"}
+        yield from ((node, "state changed", {"event": event, **job}) for event in ("asks", "done"))
+
+
+def mutex(chance: random.Random) -> Iterator[Line]:
+    """The nodes take turns at a thousand locks."""
+    while True:
+        node = chance.choice(NODES)
+        lock = f"row{chance.randrange(1000)}"
+        yield from ((node, "state changed", {"node": node, "lock": lock, "hold": hold}) for hold in (True, False))
+
+
+def vectors(chance: random.Random) -> Iterator[Line]:
+    """The nodes exchange messages, and log their vector clocks."""
+    clocks = {node: dict.fromkeys(NODES, 0) for node in NODES}
+    for number in count(1):
+        sender, receiver = chance.sample(NODES, 2)
+        for node, peer, kind in ((sender, receiver, "send"), (receiver, sender, "recv")):
+            clocks[node] = {one: max(clocks[node][one], clocks[sender][one]) + (one == node) for one in NODES}
+            fields = {"node": node, "kind": kind, "msg": f"m{number}", "peer": peer, "vc": clocks[node]}
+            yield node, "state changed", fields
+
+
+def text(time: str, node: str, message: str, fields: dict[str, Any]) -> str:
+    """Return a line of text, with the fields as pairs."""
+    pairs = (f"{key}=" + json.dumps(value, separators=(",", ":")).strip('"') for key, value in fields.items())
+    return " ".join((f"{time} INFO [{node}] {message}", *pairs))
+
+
+def logfmt(time: str, node: str, message: str, _: dict[str, Any]) -> str:
+    """Return a line of logfmt without further fields."""
+    return f'ts={time} level=info node={node} msg="{message}"'
+
+
+def record(time: str, node: str, message: str, fields: dict[str, Any]) -> str:
+    """Return a JSON record."""
+    return json.dumps({"time": time, "level": "info", "node": node, "message": message, **fields})
+
+
+def docker(time: str, node: str, message: str, fields: dict[str, Any]) -> str:
+    """Return a line of text in the envelope of Docker's json-file driver."""
+    line = text(time, node, message, fields)
+    return json.dumps({"log": f"{line}\n", "stream": "stdout", "time": time}, separators=(",", ":"))
+
+
+def lines_in_layout(story: Story, layout: Layout, size: int) -> Iterator[str]:
+    """Yield `size` lines, which must be a multiple of four so that the last round is complete."""
+    chance = random.Random(1)
+    time = START
+    for event in islice(story(chance), size // 2):
+        for line in (event, (event[0], chance.choice(NOISE).format(chance.randrange(5000)), {})):
+            time += timedelta(microseconds=chance.randrange(20, 800))
+            yield layout(f"{time.isoformat(timespec='microseconds')}Z", *line) + "\n"

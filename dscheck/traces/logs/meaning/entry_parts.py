@@ -1,0 +1,90 @@
+"""Divides the entry of a line of a service log into the parts that a `ShapePlan` copies."""
+
+from collections.abc import Hashable, Mapping
+from typing import Any
+
+from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.traces.events.arrays import Numbers
+from dscheck.traces.logs.meaning.entries import EntryReader, LogEntry
+from dscheck.traces.logs.meaning.node_logs import process_id
+from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, WRITER, Parts, ShapePlan
+from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.service_logs.collection_times import time_of_writing, written_time
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
+    SYSLOG_ESCAPE,
+    may_have_second_prefix,
+    text_in_plain_envelope,
+)
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME, StackTraces, split_prefix
+from dscheck.traces.logs.syntax.signals import may_report_loss
+from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
+
+_WRITTEN_TIME = "written time"  # the line's own timestamp, if a runtime has added another
+_MARKS = ("\0", "\x1b", SYSLOG_ESCAPE)  # These change the text of a line.
+_TIME_OF_DAY = lazy_pattern(r"\d:\d\d:\d\d")
+_DURATION_OR_TIME = lazy_pattern(r"\d\d?:\d\d:[\d.]+")
+
+
+class EntryParts:
+    """The `Parse` of service logs. It applies no mapping.
+
+    Args:
+        has_spec: as for `SkippedLines`.
+    """
+
+    def __init__(self, *, has_spec: bool = False) -> None:
+        skipped = SkippedLines("", permitted=True)
+        skipped.has_spec = has_spec
+        self._reader = EntryReader(Source("", []), None, ReadOptions(), skipped)
+
+    def __call__(self, data: bytes) -> tuple[LogEntry, Parts] | None:
+        """Return the entry of a line with its parts, or None unless the line is complete and has one reading."""
+        line = data.decode()
+        text = text_in_plain_envelope(line)
+        envelope = split_prefix(line)[0]
+        if text is None or not _stands_alone(line, text, envelope):
+            return None
+        entry = self._reader.entry((0, dict(envelope), text, text, False))
+        if entry is None or entry.has_damaged_fields or entry.record.conflicts or _has_rival_times(entry):
+            return None
+        parts: Parts = {
+            "texts": len(entry.texts),
+            "text": entry.texts[0],
+            "message": entry.message(),
+            "level": entry.level(),
+            "level of preamble": entry.level(prefers_preamble=True),
+            "time": entry.time,
+            "time key": entry.time_key,
+            "process": process_id(entry.record),
+            _WRITTEN_TIME: written_time(text) if TIME in envelope else None,
+        }
+        for group, members in ((RECORD, entry.record), (FIELD, entry.fields()), (WRITER, dict(entry.writer))):
+            parts.update(((group, key), member) for key, member in members.items())
+        return entry, parts
+
+
+def corrected_times(plan: ShapePlan, name: Hashable, matrix: Numbers) -> list[Any]:
+    """Like `plan.copied`, for the time that the envelope has if there is one. Each line's own time corrects it."""
+    times = plan.copied(name, matrix)
+    if plan.parts.get(_WRITTEN_TIME) is None:
+        return times
+    pairs = zip(times, plan.copied(_WRITTEN_TIME, matrix), strict=True)
+    return [one if one == own and ":60" not in own else time_of_writing(one, own) for one, own in pairs]
+
+
+def _stands_alone(line: str, text: str, envelope: Mapping[str, Any]) -> bool:
+    """Return whether the text of a line is a whole entry, which says nothing about other lines."""
+    has_marks = any(mark in line or mark in text for mark in _MARKS)
+    has_second_prefix = CONTAINER in envelope and may_have_second_prefix(text)
+    has_numeric_time = not isinstance(envelope.get(TIME, ""), str) or envelope.get(TIME, ":").count(":") == 0
+    if has_marks or has_second_prefix or has_numeric_time or may_report_loss(text):
+        return False
+    return bool(text) and not text[0].isspace() and not StackTraces().continues(text)
+
+
+def _has_rival_times(entry: LogEntry) -> bool:
+    """Return whether the choice between two times depends on their values."""
+    is_behind_syslog = "]: " in entry.text and len(_TIME_OF_DAY.findall(entry.text)) > 1
+    times = [str(entry.record[key]) for key in entry.layout.times]
+    return is_behind_syslog or (len(times) > 1 and any(map(_DURATION_OR_TIME.fullmatch, times)))
