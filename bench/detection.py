@@ -25,7 +25,9 @@ from planted_bugs import BUGS, SURVIVED_KINDS, Bug
 from processes import ProgramFailed, completed, machine
 
 DSCHECK = (sys.executable, "-m", "dscheck")
-PRINTED_ROW = re.compile(r"^(?P<name>\S.*?) +(?P<runs>\d+) +(?P<outcome>\S+) *(?P<reason>.*)$", re.MULTILINE)
+PRINTED_ROW = re.compile(
+    r"^(?P<name>\S.*?) +(?P<runs>\d+) +(?P<outcome>accepted|FAILED|no effect|UNKNOWN) *(?P<reason>.*)$", re.MULTILINE
+)
 
 
 class Stop(NamedTuple):
