@@ -85,6 +85,8 @@ PROTOCOLS = {
             "adopts": "node {node} adopts block {hash} at height {height} with parent {parent}",
             "switches": "node {node} switches to block {hash} at height {height}",
             "hears": "node {node} receives a chain",
+            "paused": "pause of {node} begins",
+            "resumed": "pause of {node} ends",
         },
     ),
     "raft": Protocol(

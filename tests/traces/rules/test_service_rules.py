@@ -296,24 +296,6 @@ def test_kill_excuses_only_a_block_that_its_victim_can_have_written(tmp_path, ru
     assert rejecting(report) == expected
 
 
-@pytest.mark.parametrize(("victim", "end", "expected"), [("1", 2.99, ""), ("1", 2.5, "longer"), ("2", 2.99, "longer")])
-def test_time_of_a_pause_does_not_count_towards_a_switch(tmp_path, victim, end, expected):
-    lines = [
-        (1, "node 1 starts up"),
-        (1.1, "node 1 adopts block a1 at height 1 with parent g"),
-        (1.2, "node 1 adopts block a2 at height 2 with parent a1"),
-        (2, "node 1 adopts block b1 at height 1 with parent g"),
-        (2.01, f"pause of {victim} begins"),
-        (end, f"pause of {victim} ends"),
-        (3, "node 1 adopts block b2 at height 2 with parent b1"),
-        (9, "the test is over"),
-    ]
-    log = tmp_path / "run.log"
-    log.write_text("".join(f"2025-01-01T00:00:{second:09.6f}Z {text}\n" for second, text in lines), "utf-8")
-    rules = ROOT / "specs/rules/ledger_rules.dsc"
-    assert rejecting(dscheck.verify(log, rules=rules, order="total", finished=True)) == expected
-
-
 @pytest.mark.usefixtures("quick_rules")
 @pytest.mark.parametrize(("burst", "expected"), [("50ms", ""), ("0ms", "linked")])
 def test_line_of_a_block_may_lag_behind_the_kill(tmp_path, burst, expected):

@@ -28,6 +28,7 @@ APPLIED = "3 down; 1 applied a 1; 1 applied x 2; 1 applied b 3"
 GAPS = f"{APPLIED}; 1 applied y 4; 1 applied c 5"
 BLOCKS = "1 adopts a 1 g; 2 adopts a 1 g; 1 adopts b 2 a; 1 adopts c 3 b"
 FORK = "3 down; 1 adopts a 1 g; 1 adopts b 2 a; 2 adopts x 1 g; 2 adopts y 2 x; 2 adopts z 3 y; 1 adopts x 1 g"
+SWITCH = "1 adopts y 2 x!; 1 adopts z 3 y!"
 IDLE = "; ".join(["2 hears"] * 12)  # longer than the grace period
 ELECTED = "1 stands 1; 2 voted 1 1 0 0; 1 counted 2 1; 1 won 1"
 # Logs that are too rare for the quick sample, and the rules that they violate.
@@ -62,6 +63,9 @@ RARE_LOGS = [
     ("ledger", f"3 down; {BLOCKS}; 1 down; {IDLE}; 1 started; 0 stopped!", ""),
     ("ledger", f"3 down; {BLOCKS}; 1 down; 1 started; {IDLE}; 0 stopped", "spreads"),
     ("ledger", f"3 down; {BLOCKS}; 2 adopts x 2 a; 1 down; {IDLE}; 1 started; 0 stopped!", ""),
+    ("ledger", f"{FORK}; 1 paused!; 1 resumed; 1 paused!; 1 resumed; {SWITCH}", ""),
+    ("ledger", f"{FORK}; 1 paused; 1 resumed; {SWITCH}", "longer"),
+    ("ledger", f"{FORK}; 2 paused!; 2 resumed; {SWITCH}", "longer"),
     ("ledger", f"{FORK}; 1 down!", ""),
     ("ledger", f"{FORK}; 1 down", "longer"),
     ("ledger", f"{FORK}; 3 down!", "longer spreads"),

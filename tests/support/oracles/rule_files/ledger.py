@@ -67,7 +67,7 @@ def _may_replace(run: Run, old: Line, new: Line) -> bool:
         if run.is_recent(new, BURST_SECONDS):
             return True
         for line in run.of("adopts", "hears", "down", node=new.node):
-            if not new.seconds < line.seconds <= new.seconds + BURST_SECONDS:
+            if line.seconds <= new.seconds or _running_seconds(run, new, line) > BURST_SECONDS:
                 continue
             if line.kind == "down":
                 return True
@@ -78,6 +78,13 @@ def _may_replace(run: Run, old: Line, new: Line) -> bool:
     return any(
         one["height"] >= needed or (one["hash"], one["height"]) == (old["hash"], old["height"]) for one in switch
     )
+
+
+def _running_seconds(run: Run, first: Line, last: Line) -> float:
+    """Return the time between two lines of a node for which it was not paused."""
+    lines = [first, *run.between(first, last, "paused", "resumed"), last]
+    running = [(one, later) for one, later in pairwise(lines) if (one.kind, later.kind) != ("paused", "resumed")]
+    return sum(later.seconds - one.seconds for one, later in running)
 
 
 def _final_chain(run: Run, node: int) -> dict[int, Line]:

@@ -33,6 +33,7 @@ OPERATORS = {
 AGGREGATES = {
     "exists": "any({condition} {loop})",
     "count": "sum({condition} {loop})",
+    "sum": "sum({element} {loop} if {condition})",
     "distinct": "len({{{element} {loop} if {condition}}})",
     "max": "max(({element} {loop} if {condition}), default={default})",
     "min": "min(({element} {loop} if {condition}), default={default})",
@@ -87,6 +88,8 @@ def rejecting_rules(log: Log) -> set[str]:
         fields |= LOCK_FIELDS.get(line.kind, {})
         if line.kind == "down":  # Only `lock_rules` declares that the victim is the node of the line.
             fields |= {"victim": line.node, "node": line.node if log.protocol == "lock" else None}
+        elif line.kind in ("paused", "resumed"):
+            fields |= {"victim": line.node, "node": None}
         for action in ("wins", "view") if line.kind == "wins" else (line.kind,):
             event = fields | {"action": action}
             events[action].append(event)
