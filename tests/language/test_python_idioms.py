@@ -100,6 +100,15 @@ def test_the_interpreter_and_the_formatter_agree(body):
         ("n = find(*l)", "DS0341"),
         ("l[::2] = [1, 2]", "DS0315"),
         ("n ^= 2", "DS0310"),
+        ("maybe ^= True", {"absent"}),
+        ("done ^= 2", "DS0301"),
+        ("l[1..2] = [1]", "DS0315"),
+        ("del ZEROS[1:]", "DS0315"),
+        ("n = next((x for x in []), 1)", "DS0310"),
+        ("m = {**m}", "DS0127"),
+        ("x, *y = l", "DS0127"),
+        ("for x in (*l, 4):\n    n = x\nassert n in (*l[:1], 4)", set()),
+        ("x = rows[1] if 1 in rows else []\nx.append(1)\nrows[1] = x", set()),
         ("for x in l:\n    del l[:1]", "DS0444"),
         ("for x in l:\n    l[:1] = []", "DS0444"),
         ("for x in l:\n    if x > 1:\n        break\n    y = x\nelse:\n    y = 0\nn = y", "DS0442"),
@@ -133,7 +142,11 @@ def test_a_changed_entry_must_be_stored_back_at_once(rest):
 
 @pytest.mark.parametrize(
     "body",
-    ["x = log[0]\nlog.insert(0, R(1, 1))\nx.a = 1\nlog[0] = x", "x = rows.get(1, rows[0])\nx.pop()\nrows[1] = x"],
+    [
+        "x = log[0]\nlog.insert(0, R(1, 1))\nx.a = 1\nlog[0] = x",
+        "x = rows.get(1, rows[0])\nx.pop()\nrows[1] = x",
+        "x = rows[find(1)]\nl = [2, 1]\nx.pop()\nrows[find(1)] = x",
+    ],
 )
 def test_storing_back_does_not_excuse_a_change_of_another_entry(body):
     assert outcome(body) == "DS0443"

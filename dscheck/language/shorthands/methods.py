@@ -162,7 +162,10 @@ class Mutation:
         """Rewrite `^=` on a Boolean or a number."""
         [other] = arguments
         if self._kind == "Boolean":
-            self._assign("=", syntax.Comparison((self._whole(), other), ("!=",), span=self._span))
+            # `and` refuses an operand that is no Boolean, and `int` fails on `none`, as Python does.
+            sides = (self._whole(), self._binary("and", syntax.Name("true", span=other.span), other))
+            bits = tuple(syntax.builtin_call("int", side, span=self._span) for side in sides)
+            self._assign("=", syntax.Comparison(bits, ("!=",), span=self._span))
         elif other == syntax.Number(1):
             twice_last_bit = self._binary("*", self._number(2), self._binary("%", self._whole(), self._number(2)))
             self._assign("=", self._binary("-", self._binary("+", self._whole(), other), twice_last_bit))

@@ -292,8 +292,7 @@ class SimpleStatements:
         self, receiver: syntax.Expression, arguments: tuple[syntax.Expression, ...], into: _Statements
     ) -> tuple[syntax.Expression, tuple[syntax.Expression, ...]]:
         place = place_of(receiver)
-        assert place is not None
-        if self._has_effect(arguments):
+        if place is not None and self._has_effect(arguments):  # The type checker refuses a constant.
             for change in self._changes.within(arguments):
                 if change.place.root == place.root and change.depth < len(place.steps):
                     text = self._environment.source.words(receiver.span)

@@ -28,6 +28,11 @@ def expand_stars(spec: syntax.Spec, source: SourceFile, sizes: Mapping[Span, str
     """Return the rewritten spec. `sizes` has the size of each tuple that is known, by the span of its star."""
 
     def convert(node: object) -> object | None:
+        match node:  # Here a tuple is only visited, and so may have any length.
+            case syntax.Binder(over=syntax.TupleOf(visited) as listed) if any(map(_is_starred, visited)):
+                return replace(node, over=substituted(syntax.ListOf(visited, span=listed.span), convert))
+            case syntax.Binary("in" | "not in", _, syntax.TupleOf(visited) as listed) if any(map(_is_starred, visited)):
+                return substituted(replace(node, right=syntax.ListOf(visited, span=listed.span)), convert)
         field = "items" if isinstance(node, syntax.ListOf | syntax.SetOf | syntax.TupleOf) else "arguments"
         if not any(map(_is_starred, getattr(node, field, ()))):
             return None

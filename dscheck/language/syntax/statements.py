@@ -24,6 +24,7 @@ from dscheck.language.syntax.expressions import (
     NamedType,
     Node,
     OptionalType,
+    Slice,
     TupleOf,
     Type,
 )
@@ -51,7 +52,7 @@ class Assign(Node):
     def root(self) -> Name:
         """The variable or local that is changed."""
         target = self.target
-        while isinstance(target, Index | Attribute | ClampedSlice):
+        while isinstance(target, Index | Attribute | Slice | ClampedSlice):
             target = target.base
         if isinstance(target, ConstantUse):  # The type checker refuses it.
             return Name(target.function.name, span=target.span)

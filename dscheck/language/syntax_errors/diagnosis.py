@@ -42,7 +42,7 @@ STATEMENT_STARTS = frozenset(
 )
 OPERAND_STARTS = frozenset(
     {"NAME", "NUMBER", "STRING", "LPAR", "LSQB", "LBRACE", "MINUS", "NOT", "COUNT", "FORALL", "EXISTS"}
-    | {"DECIMAL", "QMARK"}
+    | {"DECIMAL", "QMARK", "STAR"}
     | {"SUM", "MIN", "MAX", "ALL", "ANY"}
     | {"ALWAYS", "EVENTUALLY", "SORTED"}
 )

@@ -139,6 +139,14 @@ _FORMS = (
         "separate from the number", "write `1%` or `0.01`",
     ),
     _form(
+        r".*[({,] *(?P<it>)$", r"\*\*", "`**` cannot unpack a map", "not supported",
+        "join two maps with `m | {k: v}`, or name each argument", member=None,
+    ),
+    _form(
+        r"\s+(?:\w+, *)+(?P<it>)$", r"\*\w", "a target takes no `*`", "not supported",
+        "write `first, rest = l[0], l[1:]`",
+    ),
+    _form(
         r"\s*(?P<it>else )$", r"if\b", "write `elif` instead of `else if`", "`else` has no condition",
         suggestion="elif",
     ),

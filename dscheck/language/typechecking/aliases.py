@@ -168,14 +168,17 @@ class _Analysis:
 
     def _note_entry(self, name: str, other: syntax.Expression, span: Span, state: _State, bound: Bindings) -> None:
         """Note that the local `name` is now another name for `other`, if that is an entry or a variable."""
+        tables = self._ctx.tables
         match other:
             case syntax.MemberCall(syntax.Attribute(base, syntax.Identifier("get")), (key, *defaults)):
-                if not any(any(shares_of(default, self._ctx.tables, bound)) for default in defaults):
+                if not any(any(shares_of(default, tables, bound)) for default in defaults):
                     other = syntax.Index(base, key, span=other.span)
+            case syntax.IfElse(then, _, default) if not any(shares_of(default, tables, bound)):
+                other = then
         root = other
         while isinstance(root, syntax.Index | syntax.Attribute):
             root = root.base
-        has_call = any(isinstance(part, syntax.Call | syntax.MemberCall) for part in walk(other))
+        has_call = any(map(_may_read_state, walk(other)))
         if name in self._locals and isinstance(root, syntax.Name) and not has_call:
             link = _Link(name, 0, root.name, depth_of(other), span)
             self._entries[link] = other
@@ -273,6 +276,11 @@ class _Analysis:
             case syntax.Name(name):
                 return f"change `{name}` itself; only if it should stay as it is, assign `{name}.copy()`"
         return "change the original itself; only if it should stay as it is, declare a copy: `var x = …`"
+
+
+def _may_read_state(node: object) -> bool:
+    """Return whether a node is a call that may depend on more than its arguments."""
+    return isinstance(node, syntax.Call) and node.function.name not in ("len", "min", "max")
 
 
 def _reversed(link: _Link) -> _Link:

@@ -6,7 +6,7 @@ from dscheck.language.checked import ProcessSetMeaning
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import ignores_order, literal_integer
 from dscheck.language.typechecking.comparisons import check_ordered, whole_enum
-from dscheck.language.typechecking.derived_forms import check_position
+from dscheck.language.typechecking.derived_forms import check_index, check_position
 from dscheck.language.typechecking.expectations import (
     as_number,
     bind_all,
@@ -237,7 +237,7 @@ def entry_type(ctx: Context, node: syntax.Index, base: Type) -> Type:
             ctx.infer(node.index)
             return refuse_order(ctx, node.base, "an index")
         case List(element):
-            check_position(ctx, node.base, node.index)
+            check_index(ctx, node.base, node.index)
             return element
         case _:
             ctx.infer(node.index)

@@ -22,7 +22,7 @@ from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning, ConstantMeaning, ProcessSetMeaning
 from dscheck.language.named_fields import in_field_order
 from dscheck.language.scopes import Context
-from dscheck.language.syntax.traversal import copied
+from dscheck.language.syntax.traversal import copied, literal_integer
 from dscheck.language.typechecking.expectations import check, convert, infer_unwrapped, report_wrong_type
 from dscheck.language.types import Difference, DistinctValues, Int, List, Map, Record, Set, Type, Unknown, Unordered
 
@@ -108,17 +108,20 @@ def refuse_lazy_sequence(ctx: Context, node: syntax.Expression, reason: str) -> 
 
 
 def check_position(ctx: Context, items: syntax.Expression, position: syntax.Expression) -> None:
-    """Check an index or slice bound of a list. One that is constant or begins with `-` may count from the end."""
+    """Check an index or slice bound of a list. A negative literal counts from the end."""
     check(ctx, position, Int())
     match position:
         case syntax.Unary("-", syntax.Number(distance) as number) if distance > 0:
             infer_as(ctx, position, syntax.Binary("-", _length(items), number))
-        case syntax.Number():
-            pass
-        case _ if _begins_with_minus(position) or _is_constant(ctx, position):
-            is_negative = syntax.Comparison((copied(position), syntax.Number(0)), ("<",))
-            from_end = syntax.Binary("+", _length(items), copied(position), span=position.span)
-            infer_as(ctx, position, syntax.IfElse(from_end, is_negative, copied(position), span=position.span))
+
+
+def check_index(ctx: Context, items: syntax.Expression, index: syntax.Expression) -> None:
+    """Check an index of a list. One that is constant or begins with `-` counts from the end if it is negative."""
+    check_position(ctx, items, index)
+    if literal_integer(index) is None and (_begins_with_minus(index) or _is_constant(ctx, index)):
+        is_negative = syntax.Comparison((copied(index), syntax.Number(0)), ("<",))
+        from_end = syntax.Binary("+", _length(items), copied(index), span=index.span)
+        infer_as(ctx, index, syntax.IfElse(from_end, is_negative, copied(index), span=index.span))
 
 
 def _begins_with_minus(node: syntax.Expression) -> bool:

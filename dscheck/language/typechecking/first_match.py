@@ -16,7 +16,7 @@ from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.expectations import check_iterable, refuse_order
 from dscheck.language.typechecking.templates import Template, Use
 from dscheck.language.typechecking.type_rules import plain
-from dscheck.language.types import List, Type, Unknown
+from dscheck.language.types import Empty, List, Type, Unknown
 
 _Generators = tuple[syntax.Generator, ...]
 
@@ -48,6 +48,9 @@ def _has_order(ctx: Context, generators: _Generators) -> bool:
     for generator in generators:
         over = generator.binder.over
         element = check_iterable(ctx, over)
+        if ctx.tables.type_of[id(over)] == Empty():
+            advice = "declare the type of this collection"
+            ctx.findings.error("DS0310", f"`{ctx.text(over)}` has no type of elements", over.span, advice=advice)
         if element == Unknown():
             return False
         meaning = ctx.tables.name.get(id(over))

@@ -267,11 +267,16 @@ class Evaluator:
         return tuple(map(self.required, node.items)) if isinstance(node, syntax.TupleOf) else self.required(node)
 
     def _slice(self, items, low, high):
-        start = 0 if low is None else present(self.index_into(items, low))
-        end = len(items) if high is None else present(self.index_into(items, high))
+        start = 0 if low is None else self._bound(items, low)
+        end = len(items) if high is None else self._bound(items, high)
         if not 0 <= start <= end <= len(items):
             raise Failure("absent")
         return items[start:end]
+
+    def _bound(self, items, node):
+        """Evaluate a bound of `l[a..b]`, where only a literal counts from the end."""
+        is_literal = isinstance(node, syntax.Unary) and isinstance(node.operand, syntax.Number)
+        return present(self.index_into(items, node) if is_literal else self.value(node))
 
     def _interval(self, low, high):
         if isinstance(low, ProcessId) and isinstance(high, ProcessId):
