@@ -7,9 +7,13 @@ from random import Random
 import pytest
 
 from tests.support.fixtures.sweeps import slow_blocks
-from tests.support.generators.mutations import pieces
+from tests.support.generators.mutations import SPECS, pieces
 from tests.support.generators.python_bodies import FOREIGN, PLAIN, RISKY, one_body_for_each, random_body, random_inputs
-from tests.support.oracles.cpython import effect_in_cpython, fixed_bodies
+from tests.support.generators.python_classes import random_program
+from tests.support.generators.slips import slips_of
+from tests.support.oracles.agreement import system_of
+from tests.support.oracles.cpython import effect_in_cpython, fixed_bodies, fixed_specs
+from tests.support.oracles.cpython_processes import first_difference
 
 INPUTS = random_inputs(0, 12)
 PLAIN_BODIES = one_body_for_each(PLAIN)
@@ -57,3 +61,36 @@ def test_the_fix_of_each_refused_form_keeps_its_meaning(forms):
 @pytest.mark.parametrize("seeds", slow_blocks(range(2000), 200))
 def test_the_fixes_of_generated_bodies_keep_their_meaning(seeds):
     assert changed_meanings([*map(random_body, seeds), *map(with_another_sign, seeds)]) == []
+
+
+def wrongly_fixed_programs(seeds):
+    programs = (random_program(seed, is_plain=False) for seed in seeds)
+    return [
+        fixed
+        for program in programs
+        for fixed in fixed_specs(program.as_spec())
+        if first_difference(program, system_of(fixed))
+    ]
+
+
+def wrongly_fixed_slips(seeds):
+    """Return the slips with a fix that does not undo them. A misspelt name is no valid Python, so it may be guessed."""
+    wrong = []
+    for seed in seeds:
+        random = Random(seed)
+        text = random.choice(SPECS).read_text(encoding="utf-8")
+        slips = [slip for slip in slips_of(text, random) if slip.kind not in ("name", "target")]
+        for slip in random.sample(slips, min(1, len(slips))):
+            wrong += [(seed, slip) for fixed in fixed_specs(slip.applied_to(text)) if fixed != text]
+    return wrong
+
+
+def test_a_sample_of_processes_and_slips_gets_no_wrong_fix():
+    assert wrongly_fixed_programs(range(5)) == []
+    assert wrongly_fixed_slips(range(2)) == []
+
+
+@pytest.mark.parametrize("seeds", slow_blocks(range(500), 100))
+def test_processes_and_slips_get_no_wrong_fix(seeds):
+    assert wrongly_fixed_programs(seeds) == []
+    assert wrongly_fixed_slips(seeds) == []
