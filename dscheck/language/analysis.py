@@ -99,7 +99,7 @@ def analyse(
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
         spec = in_resolution(spec, time_unit, findings)
-    if "ceil(" in source.text or "floor(" in source.text:
+    if "ceil" in source.text or "floor" in source.text:
         from dscheck.language.exact_rounding import with_exact_rounding
 
         spec = with_exact_rounding(spec, findings)

@@ -107,12 +107,11 @@ def is_never_rounded(node: object, decimals: Container[str]) -> bool:
 
 
 def is_true_division(node: object, source: SourceFile) -> bool:
-    """Return whether a node was written with `/`. The syntax tree has that operator for `//` and `ceil` too."""
+    """Return whether a node was written with `/`. The syntax tree has that operator for `//` too."""
     if not isinstance(node, syntax.Binary) or node.operator != "/":
         return False
     between = source.text[node.left.span.end : node.right.span.start]
-    is_rounded_on_purpose = "//" in between or source.text.startswith(("ceil(", "floor(", "math."), node.span.start)
-    return "/" in between and not is_rounded_on_purpose
+    return "/" in between and "//" not in between
 
 
 def with_scaled_products(spec: syntax.Spec, decimals: Container[str]) -> syntax.Spec:

@@ -6,6 +6,7 @@
 Elsewhere `/` rounds down at once, so no function that a spec defines could do this.
 """
 
+from dataclasses import replace
 from fractions import Fraction
 
 from dscheck.language import syntax
@@ -19,6 +20,8 @@ _Ratio = tuple[syntax.Expression, syntax.Expression | None]
 
 def with_exact_rounding(spec: syntax.Spec, findings: Findings) -> syntax.Spec:
     """Return the rewritten spec. A name that the spec declares keeps its meaning."""
+    if not _has_rounding(spec):
+        return spec
     kinds = syntax.Function | syntax.Helper | syntax.RecordType | syntax.Message
     callables = {node.name.name for node in walk(spec) if isinstance(node, kinds)}
     callables |= {node.label.name for node in walk(spec) if isinstance(node, syntax.EmitEvent)}
@@ -42,6 +45,8 @@ def with_exact_rounding(spec: syntax.Spec, findings: Findings) -> syntax.Spec:
             findings.error("DS0310", f"`{name.name}` needs a quotient", operand.span, "an integer", advice=advice)
             return operand
         span = node.span
+        # The text between the operands is no longer their operator, so nothing may take it for a `/`.
+        denominator = replace(denominator, span=span)
         if name.name == "floor":
             return syntax.Binary("//", numerator, denominator, span=span)
         lowered = syntax.Binary("//", syntax.Unary("-", numerator, span=span), denominator, span=span)
@@ -50,7 +55,7 @@ def with_exact_rounding(spec: syntax.Spec, findings: Findings) -> syntax.Spec:
     return substituted(spec, convert)
 
 
-def _has_rounding(value: syntax.Expression) -> bool:
+def _has_rounding(value: object) -> bool:
     return any(node in (syntax.Identifier("ceil"), syntax.Identifier("floor")) for node in walk(value))
 
 

@@ -149,7 +149,7 @@ class _Rewriter:
     def _refuse_product_of_tuples(self, binders: tuple[syntax.Binder, ...]) -> None:
         """Refuse `forall k, v in m.items()`, which looks like unpacking, but would range over all pairs of entries."""
         for first in binders:
-            shared = [binder.name for binder in binders if binder.over is first.over]
+            shared = [binder.name for binder in binders if binder.over.span == first.over.span]
             match first.over:
                 case syntax.MemberCall(syntax.Attribute(_, function)) | syntax.Call(function) if len(shared) > 1:
                     if function.name not in {"items", "zip", "enumerate"} or function.name in self._callables:

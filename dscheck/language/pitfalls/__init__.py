@@ -24,7 +24,7 @@ SUSPICIONS = frozenset({"DS0431", "DS0434"})
 _WITH_BINDERS = frozenset(
     {syntax.Quantifier, syntax.Count, syntax.Action, syntax.Progress, syntax.Eventually, syntax.TemporalProperty}
 )
-_PYTHON_FORMS = frozenset({syntax.PlainValue, syntax.LocalVariable, syntax.MemberCall, syntax.ClampedSlice})
+_PYTHON_FORMS = frozenset({syntax.MemberCall, syntax.ClampedSlice})
 _SHALLOW_COPIES = frozenset({"list", "dict", "enumerate", "zip", "reversed"})
 
 

@@ -8,7 +8,6 @@
 
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from fractions import Fraction
 from math import floor
 
 from dscheck.language import syntax
@@ -19,9 +18,10 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.model_checking.model.constants import OPERATORS, DecimalValue, NotConstantError, evaluate_constant
 from dscheck.model_checking.model.lowering.context import Lowering
 
-_Loss = tuple[syntax.Binary, Fraction]
+_Loss = tuple[syntax.Binary, float]
 """A quotient, and by how much its rounding lowers the expression that contains it."""
-_UNKNOWN_REMAINDER = Fraction(1, 2)  # It stands for all that a quotient of variables can lose.
+_UNKNOWN_REMAINDER = 0.5  # It stands for all that a quotient of variables can lose.
+_DIGITS = 12  # Losses are floats, because `fractions` is slow to import. A third and two thirds must add up to 1.
 
 
 def rounded_quotients(lowering: Lowering, roots: tuple[object, ...]) -> Iterator[syntax.Binary]:
@@ -66,7 +66,7 @@ class _Finder:
         losses = [*self._losses(left, tables), *_negated(self._losses(right, tables))]
         if not losses:
             return
-        lost = sum(loss for _, loss in losses)
+        lost = round(sum(loss for _, loss in losses), _DIGITS)
         differences = [-1, 0, 1, floor(-lost), floor(-lost) + 1]  # The two results differ at one of these, if at all.
         with suppress(NotConstantError):
             differences = [evaluate_constant(syntax.Binary("-", left, right), self._constants)]
@@ -104,12 +104,12 @@ class _Finder:
             case syntax.Call() if isinstance(callee := tables.call.get(id(node)), Expansion):
                 yield from (loss for result in _results(callee) for loss in self._losses(result, callee.tables))
 
-    def _remainder(self, dividend: syntax.Expression, divisor: syntax.Expression) -> Fraction:
+    def _remainder(self, dividend: syntax.Expression, divisor: syntax.Expression) -> float:
         try:
             by = evaluate_constant(divisor, self._constants)
             if by in (-1, 0, 1):
-                return Fraction(0)
-            return Fraction(evaluate_constant(dividend, self._constants), by) % 1
+                return 0
+            return evaluate_constant(dividend, self._constants) % by / by
         except NotConstantError:
             return _UNKNOWN_REMAINDER
 
