@@ -253,6 +253,7 @@ class _History:
         self._times = TimestampParser(defaults=options.times)
         self._parsed_times = 0  # those that are neither integers nor 0
         self._is_line_based = True
+        self._unnamed: Place | None = None  # the first operation, if it has no process
 
     def add_values(self, dialect: Dialect, parse_text: Callable[[str, int], Iterable[tuple[int, Any]]]) -> None:
         """Add an operation per line. From the first line that is anything else, `parse_text` reads the rest."""
@@ -277,6 +278,10 @@ class _History:
     def add(self, operation: Any, line: int) -> None:
         """Add an operation."""
         place = Place(self._file, line)
+        if isinstance(operation, dict) and operation.get("process") is None:
+            self._add_only_process(operation, place)
+        elif self._unnamed is not None:
+            raise _no_process(self._unnamed)
         node = _node(operation, place)
         for key in operation.pop(_REPEATED, ()):
             self.report_repetition(line, key)
@@ -288,6 +293,15 @@ class _History:
         if node != _NEMESIS:
             event.op = self._pairing.operation(node, event.kind)
         self.events.append(finished(event))
+
+    def _add_only_process(self, operation: dict[str, Any], place: Place) -> None:
+        """Give a process to an operation without one, if no other has one and calls and results alternate."""
+        is_call = str(operation.get("type")).removeprefix(":") == "invoke"
+        is_first_after_named = self._unnamed is None and len(self.events)
+        if is_first_after_named or is_call != (len(self.events) % 2 == 0):
+            raise _no_process(place)
+        self._unnamed = self._unnamed or place
+        operation["process"] = 0
 
     def report_repetition(self, line: int, key: str) -> None:
         """Report a key with two values. `index` is not read, and the scanner drops it unseen."""
@@ -301,14 +315,16 @@ class _History:
     def template(self, text: str) -> Event | None:
         """Parse the fields that many operations share. Without `f`, the value would decide the function."""
         operation = self._parse_line(text)
-        if operation is None or operation.get("f") is None or _REPEATED in operation:
+        if operation is None or operation.get("f") is None or "process" not in operation or _REPEATED in operation:
             return None
         place = Place(self._file, 0)
         return finished(_drafted(operation, _node(operation, place), place))
 
     def add_columns(self, columns: EventColumns) -> bool:
         """Add many operations, and return whether that was possible."""
-        completed = numbered(columns, self._last_seq, self._pairing) if self._is_line_based else None
+        completed = (
+            numbered(columns, self._last_seq, self._pairing) if self._is_line_based and not self._unnamed else None
+        )
         if completed is not None:
             self.events.extend_columns(completed)
         return completed is not None
@@ -344,8 +360,13 @@ def _node(operation: Any, place: Place) -> str:
         raise TraceError(place, f"expected an operation with :process and :type, found {str(operation)[:60]}")
     process = operation.get("process")
     if not isinstance(process, str | int):
-        raise TraceError(place, "the operation has no :process", "every operation must name its process")
+        raise _no_process(place)
     return str(process).removeprefix(":")
+
+
+def _no_process(place: Place) -> TraceError:
+    remedy = "every operation must name its process, unless none does and each call is followed by its result"
+    return TraceError(place, "the operation has no :process", remedy)
 
 
 def _is_transaction(value: Any) -> bool:

@@ -34,6 +34,10 @@ NAME = "jaeger"
 _FIRST = lazy_pattern(  # members with a number or null may precede `data`
     r'\s*\{\s*(?:"\w+"\s*:\s*\w+\s*,\s*)*"data"\s*:\s*\[\s*\{(?=(?s:.*)"(?:spans|traceID|spanID)"\s*:)'
 )
+# One element of `data`, as `jq '.data[0]'` writes it and the user interface can load it.
+_ONE_TRACE = lazy_pattern(
+    r'\s*\{\s*"(?:traceID|spans|processes)"\s*:(?=(?s:.*)"spans"\s*:\s*\[|\s*\[)(?=(?s:.*)"spanID"\s*:)'
+)
 _KIND = "span.kind"
 _GENERAL_EVENTS = ("log", "debug", "info", "warn", "warning")  # with these, the `message` says what happened
 _DROPPED = ("otel.dropped_events_count", "otel.dropped_attributes_count", "otel.event.dropped_attributes_count")
@@ -41,6 +45,8 @@ _DROPPED = ("otel.dropped_events_count", "otel.dropped_attributes_count", "otel.
 
 def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file holds Jaeger spans, or None."""
+    if _ONE_TRACE.match(head):
+        return "it is a JSON object with the `spans` of one trace"
     return "it is a JSON object whose `data` has traces with `spans`" if _FIRST.match(head) else None
 
 
@@ -51,6 +57,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     cursor.end("traces")
     if not isinstance(document, dict):
         raise TraceError(Place(source.name, 1), "expected an object with `data`")
+    if "data" not in document and "spans" in document:
+        document = {"data": [document]}
     if document.get("errors"):
         source.doubt(0, "is a response with `errors`, so spans may be missing", Cause.INCOMPLETE)
     lines = span_lines(cursor.text, [document])
