@@ -24,7 +24,7 @@ a named mapping in `mapping/systems` may supply.
 | place of the level or the message | `preambles` |
 | batch or wrapper of a collector | `readers.exports.records` |
 | label for a writer | `syntax.writer_labels` |
-| name for a field | `log_fields.ALIASES` |
+| name for a field | `vocabulary` |
 | spelling of a level | `dscheck.base.level_names` |
 | object around its fields | `log_fields.lift_nested_fields` |
 | phrase for an event or for lost lines | `syntax.signals` |

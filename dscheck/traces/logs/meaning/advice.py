@@ -9,7 +9,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.syntax.writer_labels import flattened
 
 _REMEDY = "declare events with --rules (`dscheck events` lists templates), or name the fields with --mapping"
-_NEEDED = "keys needed: node, and then role, term; or lock, hold; or kind, f, key, value; or kind, msg_id, peer"
+_NEEDED = "keys needed: node, and then role, term; or lock, hold; or kind, f, key, value; or kind, msg_id, peer, lc, vc"
 _MAX_RECORDS = 1000
 _ALWAYS_SAMPLED = 200
 _MAX_PER_SHAPE = 20

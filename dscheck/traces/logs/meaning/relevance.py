@@ -11,17 +11,16 @@ from typing import NamedTuple
 from dscheck.traces.events.event import ENTRY, REPORTED_LEADER, Place
 from dscheck.traces.events.header_fields import FORMAT_FAMILY, REQUIREMENTS
 from dscheck.traces.logs.meaning.detection.log_fields import (
-    ALIASES,
     DOTTED_FIELDS,
     EVENT_FIELDS,
     ROLE,
-    TERM_ONLY_WITH_ROLE,
     TEXT_KEYS,
     message_text,
 )
 from dscheck.traces.logs.meaning.mapping.expressions import pattern_and_value
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.rules import Rule
+from dscheck.traces.logs.meaning.vocabulary import ALIASES, TERM_ONLY_WITH_ROLE
 from dscheck.traces.logs.syntax.json_text import object_or_none
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import text_in_plain_envelope

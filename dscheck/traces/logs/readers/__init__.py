@@ -89,11 +89,12 @@ READERS: tuple[Reader, ...] = (
     Reader("csv", "csv_table"),
     Reader("log", "service_log", is_detected=False),
     Reader("ndjson", "service_log", "_json", is_detected=False),
+    Reader("json", "service_log", "_document", is_detected=False),
     Reader("text", "text_log", is_detected=False),
 )
 EXPORTS = ("journald", "cloudwatch", "export")
 SPANS = ("otlp", "jaeger")
-_MAPPED = frozenset({*EXPORTS, "shiviz", "csv", "log", "ndjson", "text"})  # These apply a whole mapping file.
+_MAPPED = frozenset({*EXPORTS, "shiviz", "csv", "log", "ndjson", "json", "text"})  # These apply a whole mapping file.
 _CONTROL = re.compile(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
 _MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')  # a pretty-printed object, `[[` or `[]`

@@ -22,6 +22,7 @@ from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.log_pattern import SYNONYMS, text_fields
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
+from dscheck.traces.logs.meaning.vocabulary import ALIASES, EVENT_COLUMNS, OPERATION_COLUMNS, plain_name, rank_of_key
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.files.input_files import uncompressed_name
@@ -54,27 +55,6 @@ _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _TIMES = ("ts", "call", "return")
 _ENDING = lazy_pattern(r"(?<=[a-z])_?(time(stamp)?|ts|at|id|name)\Z")  # as in `start_time` and `client_id`
 
-# The aliases of each field, in order of preference.
-_Words = Mapping[str, tuple[str, ...]]
-_EVENT_ALIASES: _Words = {
-    "node": ("node", "host", "process", "client"),
-    "kind": ("kind", "type"),
-    "f": ("f", "function", "operation"),
-    "ts": ("ts", "time"),
-}
-_OPERATION_ALIASES: _Words = {
-    "node": ("node", "process", "client", "host"),
-    "call": ("start", "begin", "started", "began", "invoke", "invocation", "invoked", "called", "call"),
-    "return": (
-        *("end", "finish", "ended", "finished", "complete", "completion", "completed"),
-        *("returned", "return", "response"),
-    ),
-    "f": ("f", "function", "operation", "op", "call"),
-    "value": ("value", "arg", "argument", "input"),
-    "result": ("result", "output", "returned", "return", "response"),
-    "kind": ("kind", "outcome", "status", "type"),
-}
-
 
 @record
 class Table:
@@ -98,6 +78,11 @@ class Table:
         """Whether there are columns for the node and for at least one other native field."""
         return "node" in self.fields and sum(field in FIELDS for field in self.fields) > 1
 
+    @property
+    def of_named_events(self) -> bool:
+        """Whether there are columns for the node and for the name of an event, in the vocabulary of plain traces."""
+        return all(any(rank_of_key(name, field) is not None for name in self.names) for field in ("node", "event"))
+
     def native_record(self, row: Mapping[str, str]) -> dict[str, Any]:
         """Return the native fields of a row whose cells are given by column name."""
         cells = {field: row[name] for name, field in zip(self.names, self.fields, strict=True) if name in row}
@@ -117,6 +102,8 @@ def table_in(lines: Sequence[str]) -> Table:
     ]
     if (of_events := next((table for table in candidates if table.of_events), None)) is not None:
         return of_events
+    if (of_names := next((table for table in candidates if table.of_named_events), None)) is not None:
+        return of_names
     return max(candidates, key=_fullness, default=Table(",", (), (), start + 1, start + 1))
 
 
@@ -171,10 +158,18 @@ def fields_of(names: Sequence[str]) -> tuple[str, ...]:
     fields = tuple(map(_field, names))
     if fields.count("result") > 1:  # Of `result` and `Result (raw)`, only the exact name is the field.
         fields = tuple(name if field == "result" else field for name, field in zip(names, fields, strict=True))
-    of_operations = _translated(fields, _OPERATION_ALIASES)
+    of_operations = _translated(fields, OPERATION_COLUMNS)
     if "kind" not in fields and {"node", "call", "return", "f"} <= set(of_operations):
         return of_operations
-    return fields if "node" in fields else _translated(fields, _EVENT_ALIASES)
+    return _with_message_id(fields if "node" in fields else _translated(fields, EVENT_COLUMNS))
+
+
+def _with_message_id(fields: tuple[str, ...]) -> tuple[str, ...]:
+    """Read a column such as `msg_id` as `msg`, in a table whose rows have a `kind` and are no operations."""
+    ids = [field for field in fields if plain_name(field) in ALIASES["msg"]]
+    if not ids or "kind" not in fields or "msg" in fields or "f" in fields:
+        return fields
+    return tuple("msg" if field == ids[0] else field for field in fields)
 
 
 def _field(name: str) -> str:
@@ -190,7 +185,7 @@ def _plain(name: str) -> str:
     return re.sub(r"[\s-]+", "_", _UNIT.sub("", name).strip().lower())
 
 
-def _translated(names: Sequence[str], words: _Words) -> tuple[str, ...]:
+def _translated(names: Sequence[str], words: Mapping[str, tuple[str, ...]]) -> tuple[str, ...]:
     """Replace aliases with the names of their fields.
 
     An exact alias is preferred to one with an ending, as in `op_id`. An ending of the wrong sort, as in `client_ts` or
@@ -286,6 +281,11 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return (with_serial_date_doubt(trace, has_unit=states_time_unit(source, options)),)
 
 
+def rows_of(source: Source) -> _Rows:
+    """Yield the rows of a table by the names of their columns, with their line numbers."""
+    return _rows(source, _table_of(source.head), SkippedLines(source.name, permitted=True), is_native=False)
+
+
 def _read_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
     """Return the name of each column that may be read, with the field that it supplies."""
     by_default = zip(table.names, table.fields, strict=True) if mapping.is_partial else ()
@@ -367,7 +367,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
         raise TraceError(Place(source.name, table.line), f"two columns have the same name: {twice}")
     # Of two columns with one name, an alias makes only the first a field.
     namesakes = [(at, name) for at, name in enumerate(table.names) if name and name in table.names[at + 1 :]]
-    titles = {*map(str.lower, table.names), *FIELDS, *(word for words in _EVENT_ALIASES.values() for word in words)}
+    titles = {*map(str.lower, table.names), *FIELDS, *(word for words in EVENT_COLUMNS.values() for word in words)}
     own = frozenset(name.lower() for name in table.names if name)
     node = dict(zip(table.fields, table.names, strict=True)).get("node", "").lower()
     for start, cells in _cells(source, table, skipped):

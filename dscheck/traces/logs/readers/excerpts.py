@@ -80,7 +80,7 @@ def _is_document(source: Source, form: str) -> bool:
     """Return whether a line cannot be read without the rest of its file."""
     if form in EXPORTS:
         return bool(BATCH.search(source.head)) or object_or_none(source.head.partition("\n")[0]) is None
-    return starts_array_of_objects(source.head)
+    return form == "json" or starts_array_of_objects(source.head)
 
 
 def _entries_of_document(

@@ -6,11 +6,11 @@ the fields.
 
 import json
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.account import Cause, Doubt, UnreadClock
 from dscheck.traces.errors import TraceError, no_event, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.durations import has_unit
@@ -51,6 +51,7 @@ from dscheck.traces.logs.meaning.advice import RecordSample, mapping_advice
 from dscheck.traces.logs.meaning.detection.log_fields import is_from_logger, message_text
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.logs.meaning.node_logs import with_declared_node_logs
+from dscheck.traces.logs.meaning.vocabulary import rank_of_key
 from dscheck.traces.logs.readers.line_order import in_order_of_time
 from dscheck.traces.logs.readers.unused_settings import with_unused_settings
 from dscheck.traces.logs.syntax.bulk_reading import LEADING_LINES, irregular_lines
@@ -303,7 +304,7 @@ class _NativeReader:
         if not header.nodes:
             header = replace(header, nodes=nodes_in(events))
         name = f"{self._file} ({len(self._traces) + 1})" if self._traces else self._file
-        notes = (*timing.notes, *clock_notes, *self._builder.unread())
+        notes = (*timing.notes, *clock_notes, *self._builder.unread(), *_unread_clocks(self._builder.unknown))
         # Plain integers are exact in this format.
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
@@ -314,6 +315,14 @@ class _NativeReader:
             trace = replace(trace, advice=mapping_advice(self._sample))
         self._traces.append(self._skipped.attach_to(trace))
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)
+
+
+def _unread_clocks(unknown: Mapping[str, Place]) -> Iterator[UnreadClock]:
+    """Yield a note for each key such as `lamport`, which the native format calls otherwise."""
+    for key, place in unknown.items():
+        for field in ("lc", "vc"):
+            if isinstance(key, str) and rank_of_key(key, field) is not None:
+                yield UnreadClock.of(key, field, place)
 
 
 def _is_converted(record: dict[str, Any]) -> bool:

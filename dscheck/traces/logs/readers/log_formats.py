@@ -5,13 +5,14 @@ from typing import TYPE_CHECKING
 from dscheck.traces.logs.meaning.entries import EntryReader
 from dscheck.traces.logs.readers import EXPORTS, exported_lines
 from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.json_documents import document_lines
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
 if TYPE_CHECKING:
     from dscheck.traces.logs.readers.exports.collectors import RecordSelection
 
-LOG_FORMATS = ("log", "ndjson", "text", *EXPORTS)
+LOG_FORMATS = ("log", "ndjson", "json", "text", *EXPORTS)
 
 
 def entry_reader(
@@ -22,5 +23,7 @@ def entry_reader(
     Args:
         select: chooses among the records of the format `export`.
     """
+    if form == "json":
+        return EntryReader(source, document_lines, options, skipped)
     exported = exported_lines(form, options, keeps_wrappers=True, select=select) if form in EXPORTS else None
     return EntryReader(source, exported, options, skipped)

@@ -36,6 +36,7 @@ from dscheck.traces.logs.readers.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.logs.readers.json_lines import decoded, states_requirements, watch_for_header
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.json_documents import document_lines
 from dscheck.traces.logs.syntax.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
@@ -62,6 +63,7 @@ from dscheck.traces.logs.syntax.signals import (
 
 NAME = "log"
 JSON = "ndjson"
+DOCUMENT = "json"
 
 # The end of a line that was cut inside an object (`{"ro`), after a key (`term=`), inside `term` (`role=leader te`), or
 # inside a value that matters (`hold=tr`, `role=lead`).
@@ -106,6 +108,11 @@ def read(
 def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read a log of JSON records."""
     return read(source, options, why, JSON)
+
+
+def read_document(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
+    """Read the records in the lists of a JSON document."""
+    return read(source, options, why, DOCUMENT, document_lines)
 
 
 class _MappedMembers:

@@ -21,7 +21,7 @@ from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 
 _EXPORTS = ("journald", "cloudwatch", "export")
-_LOGS = ("log", "ndjson", "text", "csv", *_EXPORTS)
+_LOGS = ("log", "ndjson", "json", "text", "csv", *_EXPORTS)
 # The formats that use each setting. Settings that are not listed are not tied to a format.
 _USERS = {
     "pattern": ("text", "shiviz", *_EXPORTS),

@@ -1,8 +1,9 @@
-"""Writes the records of Python's `logging` as a JSON log, so that they are read like any other."""
+"""Writes the records of Python's `logging`, or dicts, as a JSON log, so that they are read like any other."""
 
 import json
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
+from enum import Enum
 from logging import LogRecord
 from typing import Any
 
@@ -12,6 +13,19 @@ _STANDARD_ATTRIBUTES = frozenset((*vars(LogRecord("", 0, "", 0, "", (), None)), 
 def as_json_lines(records: Iterable[LogRecord]) -> str:
     """Return a line for each record, with its `time`, `level`, `logger`, `message` and `extra` fields."""
     return "".join(f"{json.dumps(_fields(record), default=str)}\n" for record in records)
+
+
+def dicts_as_json_lines(records: Iterable[Mapping[str, Any]]) -> str:
+    """Return a line for each dict. A member of an enum is written as its name, and another object as its text."""
+
+    def line(record: Mapping[str, Any]) -> str:
+        fields = {str(key): value.name if isinstance(value, Enum) else value for key, value in record.items()}
+        try:
+            return json.dumps(fields, default=str, allow_nan=False)
+        except (TypeError, ValueError):
+            return json.dumps({key: _serializable(value) for key, value in fields.items()}, default=str)
+
+    return "".join(f"{line(record)}\n" for record in records)
 
 
 def _fields(record: LogRecord) -> dict[str, Any]:

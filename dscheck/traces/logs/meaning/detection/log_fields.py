@@ -19,6 +19,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.logs.meaning.mapping.log_pattern import add_entries
 from dscheck.traces.logs.meaning.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
+from dscheck.traces.logs.meaning.vocabulary import ALIASES, TERM_ONLY_WITH_ROLE
 from dscheck.traces.logs.syntax.fields import FIELDS, KIND_SYNONYMS, KINDS, is_valid, typed
 from dscheck.traces.logs.syntax.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.logs.syntax.service_logs.log_lines import (
@@ -50,15 +51,6 @@ LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _NESTING_KEYS = frozenset({*NESTED_FIELDS, "span", "spans", "record"})
 _NESTED_PATH = lazy_pattern(rf"\A(?>(?:{'|'.join(NESTED_FIELDS)})\.)++")  # `extra.` in `extra.term`
-TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")  # `epoch=3` alone may be a training epoch.
-# The normalized keys that may hold each field, in order of preference.
-ALIASES = {
-    "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
-    "term": ("term", "newterm", "currentterm", "raftterm", *TERM_ONLY_WITH_ROLE),
-    "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", "@t", "timemillis", "t", NESTED_TIME, TIME),
-    "msg": ("msgid", "messageid"),
-    "value": ("result",),
-}
 _ALIAS_RANKS = {
     alias: (rank, field)
     for rank, (field, alias) in enumerate((field, one) for field in ALIASES for one in ALIASES[field])

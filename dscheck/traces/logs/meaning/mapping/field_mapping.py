@@ -70,7 +70,7 @@ class FieldMapping:
     rules: tuple[Rule, ...] = ()
     keep: tuple[Rule, ...] = ()
     header_rules: tuple[Rule, ...] = ()
-    format: Literal["log", "ndjson", "text", "shiviz", "csv"] | None = None
+    format: Literal["log", "ndjson", "json", "text", "shiviz", "csv"] | None = None
     pattern: str | None = None
     delimiter: str | None = None
     unmatched: Literal["skip", "refuse"] | None = None

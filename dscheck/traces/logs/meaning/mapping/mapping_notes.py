@@ -37,6 +37,11 @@ def _note(text: str, numbers: Iterable[int], *, is_unused: bool = False) -> _Rul
     return note
 
 
+def is_about_a_rule(note: str) -> bool:
+    """Return whether a note concerns a line of the mapping file."""
+    return isinstance(note, _RuleNote)
+
+
 def notes_of_run(of_files: Sequence[Sequence[str]]) -> Iterator[str]:
     """Yield the notes of several files. A rule is warned about once, and is unused only if no file has used it."""
     of_rules = [[note for note in notes if isinstance(note, _RuleNote)] for notes in of_files]

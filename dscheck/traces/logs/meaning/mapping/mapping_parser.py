@@ -30,7 +30,7 @@ from dscheck.traces.logs.syntax.times.timestamps import (
 UNREVIEWED = "# unreviewed draft"
 
 _SETTINGS = {  # with their permitted values; empty for free text
-    "format": ("log", "ndjson", "text", "shiviz", "csv"),
+    "format": ("log", "ndjson", "json", "text", "shiviz", "csv"),
     "pattern": (),
     "delimiter": (),
     "unmatched": ("skip", "refuse"),
