@@ -19,6 +19,7 @@ from dscheck.traces.checks import (
 )
 from dscheck.traces.checks.definition import Joining, TraceCheck, WrongQuestion
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.header_fields import is_loose
 from dscheck.traces.options import VerifyOptions
 
 CONFORMANCE = "conformance"
@@ -66,6 +67,8 @@ def chosen_checks(options: VerifyOptions) -> tuple[TraceCheck, ...]:
 def checks_for(trace: Trace, options: VerifyOptions, *, has_spec: bool = False) -> tuple[TraceCheck, ...]:
     """Return the chosen checks. Unless the options name some, add those that this trace calls for."""
     names = {check.name for check in chosen_checks(options)}
+    if is_loose(trace.header) and not (options.checks or options.delivery):
+        names.discard(delivery.CHECK)  # Its messages may be only some of those sent, and need not have ids.
     for check in () if options.checks else CHECKS:
         if has_spec and check.of_history:  # A spec may define operations that have the names of a workload.
             continue

@@ -197,7 +197,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
         if is_service_log(trace) and lease is None:
             results[name] = _with_remedy(trace, use, results[name])
         sections += checked
-    result = worst_of([(f"lock {name}", result) for name, result in results.items()])
+    result = worst_of([(_subject(name), result) for name, result in results.items()])
     assumptions = [*section_assumptions(sections), *message_assumptions(trace)]
     if lease is not None:
         problem = (
@@ -275,7 +275,7 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         result = overlap or Exclusion(TraceOutcome.ACCEPTED, "")
         if overlap and (cut := {name: tuple(with_cut_holds(trace, own)) for name, own in locks.items()}) != locks:
             locks = cut
-            results = [(f"lock {name}", one) for name, own in cut.items() for one in before_releases(trace, own)]
+            results = [(_subject(name), one) for name, own in cut.items() for one in before_releases(trace, own)]
             if overlap := find_lease_overlap(trace, system, solved, cut):
                 results.append(("", overlap))
             result = worst_of(results)
@@ -300,8 +300,13 @@ def _repeated_release(trace: Trace) -> Exclusion | None:
     """Find a release of a lease that its node has released before."""
     for name, use in lock_uses(trace).items():
         if (misuse := _misuse(trace, use)) is not None:
-            return misuse.about(f"lock {name}")
+            return misuse.about(_subject(name))
     return None
+
+
+def _subject(lock: str) -> str:
+    """Return the words with which a reason begins. A plain trace calls a lock without a name `the lock`."""
+    return lock if lock.startswith("the ") else f"lock {lock}"
 
 
 def _first(trace: Trace, misuse: Exclusion | None, excluded: Exclusion) -> Exclusion:

@@ -32,7 +32,7 @@ from dscheck.traces.checks.elections import (
 )
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
-from dscheck.traces.events.header_fields import header_value
+from dscheck.traces.events.header_fields import header_value, is_loose
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import UNFINISHED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import Section
@@ -241,7 +241,8 @@ class _Checker:
         return fall or shared or self._overlap(election)
 
     def _falling_term(self, election: Election) -> Exclusion | None:
-        if not election.falls:
+        # In a loose trace, the events of a leader include what others have reported of it, perhaps late.
+        if not election.falls or is_loose(self._trace.header):
             return None
         before, after = min(election.falls, key=lambda pair: pair[1].at)
         earlier = self._trace.events[before.at]

@@ -33,6 +33,7 @@ HEADER_FIELDS = {
     "delivery": "texts",
     "lease": "count",
     "crashes": "truth",
+    "loose": "truth",
     "sort": "time",
     "expect": "text",
     "by": "text",
@@ -107,6 +108,11 @@ def header_value(header: TraceHeader, name: str) -> Any:
     """Return the value of a field in `HEADER_FIELDS`, or None if it is absent or invalid."""
     value = header.other.get(name)
     return value if value is not None and _VALIDATORS[HEADER_FIELDS[name]][1](value) else None
+
+
+def is_loose(header: TraceHeader) -> bool:
+    """Whether a trace need not have every tick of its clocks, nor every message. See `checks.loose_traces`."""
+    return bool(header_value(header, "loose"))
 
 
 def has_durations(header: TraceHeader) -> bool:

@@ -27,7 +27,13 @@ from dscheck.traces.checks.option_usage import checks_implied_by_options, unused
 from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, LogSpans, Place, Trace
-from dscheck.traces.events.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
+from dscheck.traces.events.header_fields import (
+    REPLICATED_LOG,
+    header_value,
+    header_with_field,
+    is_loose,
+    resolve_spec_path,
+)
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.finding import MATCHED_RUN, TraceFinding, TraceOutcome, without_data
 from dscheck.traces.lifetimes.crashes import with_crash_effects
@@ -224,6 +230,10 @@ class Decider:
 
     def _run_check(self, check: TraceCheck, trace: Trace, file: str, model: str | None) -> TraceFinding:
         options = replace(self._options, timeout=self._limits.remaining().timeout)
+        if is_loose(trace.header):
+            from dscheck.traces.checks.loose_traces import check_loosely
+
+            return check_loosely(check, trace, options)
         if model is None or "model" not in check.options:
             return check.run(trace, options)
 
@@ -262,6 +272,10 @@ class Decider:
         spec = self._spec_of(trace, file)
         if replicated_log.CHECK in options.checks:
             trace = replace(trace, header=header_with_field(trace.header, REPLICATED_LOG, True))
+        if is_loose(trace.header):
+            from dscheck.traces.checks.loose_traces import with_plain_claims
+
+            trace = with_plain_claims(trace)
         trace = with_known_facts(with_clock_options(trace, options), options)
         trace = with_timely_sends(with_one_clock_per_broadcast(trace, "vector"))
         model = self._model_of(trace, file, spec)

@@ -10,6 +10,7 @@ from dscheck.base.limits import LimitReached
 from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import Template
 from dscheck.traces.account import Assumption, Cause, Doubt
+from dscheck.traces.causality.counted_messages import BY_COUNTING, with_counted_messages
 from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.checks import causality, mutual_exclusion, replicated_log, single_leader
 from dscheck.traces.checks.definition import words_of
@@ -26,7 +27,6 @@ from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.declared import slips
-from dscheck.verification.declared.counted_messages import BY_COUNTING, with_counted_messages
 from dscheck.verification.declared.review import (
     no_check_applies,
     order_between_files,

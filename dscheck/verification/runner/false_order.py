@@ -18,6 +18,7 @@ from dscheck.traces.causality.line_order_conflicts import largest_conflict
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.header_fields import is_loose
 from dscheck.traces.finding import OVERLAP_LINES, TraceFinding, TraceOutcome, advised, assuming, unconfirmed
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
@@ -56,7 +57,9 @@ def _is_stated_total(trace: Trace, options: VerifyOptions) -> bool:
     if not is_declared_total(trace):
         return False
     reading = options.reading
-    return reading.order == "total" or any(rule.name == "order" for rule in mapping_of(reading).header_rules)
+    is_mapped = any(rule.name == "order" for rule in mapping_of(reading).header_rules)
+    # A recognized mapping declares it only if no time contradicts it, and the report states that assumption.
+    return reading.order == "total" or (is_mapped and not is_loose(trace.header))
 
 
 def _head_of(file: str) -> str:

@@ -1,0 +1,202 @@
+"""Runs the checks on a *loose* trace, whose program was not written with dscheck in mind.
+
+The header says `loose`, as every recognized mapping does. Such a program may log only some of its messages, need not
+tick its clock on every line, and may log a release in a `finally` although its attempt has failed. So:
+
+- causality is the weaker `clock_condition`;
+- locks and leaders are compared in real time, and need no chain of messages between two holders;
+- a release without a hold is ignored, nested holds of one node are one hold, and shared holds may overlap;
+- only the terms that leaders claim are compared.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+from dscheck.base.wording import counted
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.causality.clock_condition import Clocks, Messages
+from dscheck.traces.causality.columns import TableTooLarge, columns_of
+from dscheck.traces.checks import causality, mutual_exclusion, single_leader
+from dscheck.traces.checks.definition import TraceCheck
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import SHARED, kinds_of, marks_of, packed
+from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
+from dscheck.traces.options import VerifyOptions
+
+NOT_COMPARED = "no message compared"  # a kind of unknown finding
+REPEATED_ACQUIRES = "repeated acquires"  # among the counts of an acceptance
+_REPEATED = "@repeated"  # in `Event.other` of such an acquire
+_ONLY_LOCK = "the lock"
+_WITH_IDS = Assumption(
+    AssumptionKind.SCOPE, "Some sends were never received, so ids of the messages would allow a full check."
+)
+
+Check = Callable[[Trace], TraceFinding]
+
+
+def check_loosely(check: TraceCheck, trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Run one check on a trace that `with_plain_claims` has prepared."""
+    if check.name == causality.CHECK and (marks_of(trace.events, "lamport") | marks_of(trace.events, "vector")).any():
+        return _check_clocks(trace)
+
+    def run(changed: Trace) -> TraceFinding:
+        return check.run(changed, options)
+
+    if check.name == mutual_exclusion.CHECK:
+        return _noting_repetitions(_for_each_reader(trace, lambda changed: _in_real_time(changed, run)), trace)
+    return _in_real_time(trace, run) if check.name == single_leader.CHECK else run(trace)
+
+
+def _check_clocks(trace: Trace) -> TraceFinding:
+    messages = Messages(trace)
+    counts = {"events": len(trace.events), "nodes": len(columns_of(trace).nodes)}
+    try:
+        clocks = [Clocks(trace, name) for name in ("vector", "lamport") if marks_of(trace.events, name).any()]
+    except TableTooLarge as error:
+        doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a shorter trace.")
+        return unknown(causality.CHECK, causality.TOO_LARGE, doubt)
+    counts |= {f"{clock.name}s": int(clock.stamped.sum()) for clock in clocks}
+    faults = [fault for clock in clocks if (fault := clock.fault(messages))]
+    for fault in sorted(faults, key=lambda fault: isinstance(fault.reason, Doubt)):
+        if isinstance(fault.reason, Doubt):
+            return unknown(causality.CHECK, fault.kind, fault.reason, events=fault.core, core=fault.core, counts=counts)
+        return rejected(causality.CHECK, fault, counts)
+    if not (compared := max(clock.compared(messages) for clock in clocks)):
+        problem = "No clock goes back, but no receive could be compared with a send."
+        doubt = Doubt(Cause.VACUOUS, problem, "Log the sends and the receives of all nodes, each with its clock.")
+        return unknown(causality.CHECK, NOT_COMPARED, doubt, counts=counts)
+    counts["messages"] = compared
+    subjects = tuple(name for name in counts if name not in ("events", "nodes"))
+    tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
+    finding = accepted(causality.CHECK, tested, counts=counts, evidence=Evidence(len(trace.events), subjects))
+    if messages.has_unreceived and not messages.have_ids:
+        finding = assuming(finding, _WITH_IDS)
+    if messages.unsent:
+        text = f"{counted(messages.unsent, 'receive')} had no known send to compare with."
+        finding = assuming(finding, Assumption(AssumptionKind.SCOPE, text))
+    return finding
+
+
+def _in_real_time(trace: Trace, check: Check) -> TraceFinding:
+    """Compare holders by their times or lines. Where those say nothing, messages and vectors may prove an order."""
+    events = packed(trace.events)
+    if not (events.marks("vector").any() or events.marks("msg").any() or kinds_of(events, ("send", "recv")).any()):
+        return check(trace)
+    blank = [None] * len(events)
+    alone = events.changed(kind=["internal"] * len(events), msg=blank, peer=blank, vector=blank)
+    finding = check(replace(trace, events=alone))
+    if finding.cause is Cause.ORDER and (by_causes := check(trace)).outcome is TraceOutcome.ACCEPTED:
+        return by_causes
+    return finding
+
+
+def _noting_repetitions(finding: TraceFinding, trace: Trace) -> TraceFinding:
+    """Say that the acquires of a node that already holds the lock were passed over."""
+    repeated = np.flatnonzero(packed(trace.events).with_other_fields([_REPEATED]))
+    if not len(repeated) or finding.outcome is not TraceOutcome.ACCEPTED:
+        return finding
+    event = trace.events[int(repeated[0])]
+    text = f"The lock is reentrant or renewed, since {event.node} acquires it while holding it ({event.place})."
+    finding = assuming(finding, Assumption(AssumptionKind.READING, text))
+    return replace(finding, counts={**finding.counts, REPEATED_ACQUIRES: len(repeated)})
+
+
+def _for_each_reader(trace: Trace, check: Check) -> TraceFinding:
+    """Compare the shared holds of each node with all exclusive holds, but not with those of other readers."""
+    events = packed(trace.events)
+    is_shared = events.with_other_fields([SHARED]) & events.marks("holds")
+    if not is_shared.any():
+        return check(trace)
+    _, nodes = events.nodes()
+    holds = events.column("holds")
+    findings = []
+    for reader in np.unique(nodes[is_shared]).tolist():
+        is_omitted = (is_shared & (nodes != reader)).tolist()
+        kept = [None if omitted else hold for omitted, hold in zip(is_omitted, holds, strict=True)]
+        findings.append(check(replace(trace, events=events.changed(holds=kept))))
+        if findings[-1].outcome is TraceOutcome.REJECTED:
+            return findings[-1]
+    if undecided := [finding for finding in findings if finding.outcome is not TraceOutcome.ACCEPTED]:
+        return undecided[0]
+    locks = tuple(sorted(filter(None, events.distinct("lock"))))
+    tested = f"{counted(holds.count(True), 'hold')} of {counted(len(locks), 'lock')}, of which shared ones may overlap"
+    evidence = Evidence(int(events.marks("holds").sum()), locks)
+    return accepted(mutual_exclusion.CHECK, tested, *findings[0].assumptions, evidence=evidence)
+
+
+def with_plain_claims(trace: Trace) -> Trace:
+    """Leave on each event only the lock, role and term that it claims, and make the holds of a node alternate."""
+    events = packed(trace.events)
+    changes: dict[str, list[Any]] = {}
+    if events.marks("lock").any() or events.marks("holds").any():
+        changes |= _alternating_holds(trace)
+    if events.marks("term").any():
+        changes["term"] = _claimed_terms(trace)
+    if events.marks("role").any():  # A description prefers the action, which is only the program's word for the role.
+        pairs = zip(events.column("action"), events.column("role"), strict=True)
+        changes["action"] = [None if role else action for action, role in pairs]
+    if events.marks("function").any():  # A row with the times of entry and exit is read as an operation.
+        blank = [None] * len(events)
+        changes |= {"kind": ["internal"] * len(events), "function": blank, "op": blank}
+    return replace(trace, events=events.changed(**changes)) if changes else trace
+
+
+def _claimed_terms(trace: Trace) -> list[int | None]:
+    """Keep the terms beside roles. Another may be that of a message, and counts only for a leader without one."""
+    events = packed(trace.events)
+    nodes, roles, terms = map(events.column, ("node", "role", "term"))
+    claimed: list[int | None] = [None] * len(events)
+    highest: dict[str, int] = {}
+    for at in columns_of(trace).index.tolist():
+        if terms[at] is not None:
+            highest[nodes[at]] = max(terms[at], highest.get(nodes[at], 0))
+        if roles[at] is not None:
+            claimed[at] = highest.get(nodes[at]) if terms[at] is None else terms[at]
+    return claimed
+
+
+def _alternating_holds(trace: Trace) -> dict[str, list[Any]]:
+    """Return the columns `lock`, `holds` and `other`, with one acquire and at most one release for each hold."""
+    events = packed(trace.events)
+    nodes, locks, logged, others = map(events.column, ("node", "lock", "holds", "other"))
+    names: list[str | None] = [None] * len(events)
+    holds: list[bool | None] = [None] * len(events)
+    held: defaultdict[str, dict[str, int]] = defaultdict(dict)  # by node, the acquire of each lock that it holds
+    depth: dict[tuple[str, str], int] = {}  # the acquires of the latest hold that no release has matched
+    release: dict[tuple[str, str], int] = {}  # the release that has ended that hold so far
+    order = columns_of(trace).index
+    for at in order[events.marks("holds")[order]].tolist():
+        own = held[nodes[at]]
+        # A release need not repeat the name, and a crash never does.
+        lock = locks[at] or (_ONLY_LOCK if logged[at] else next(reversed(own), _ONLY_LOCK))
+        use = (nodes[at], lock)
+        if logged[at] and lock in own:
+            depth[use] += 1
+            others[at] = {**others[at], _REPEATED: True}
+            if SHARED not in others[at]:  # A reader has upgraded its lock. It is exclusive from here on.
+                _upgrade(own, lock, at, others, names, holds)
+        elif logged[at]:
+            own[lock], depth[use] = at, 1
+            names[at], holds[at] = lock, True
+        elif depth.get(use):
+            # A second acquire may be a renewal, so the first release ends the hold, unless another one follows.
+            start = own.pop(lock, None)
+            earlier = release[use] if start is None else start
+            if start is None:
+                names[earlier] = holds[earlier] = None
+            others[at] = others[earlier]
+            names[at], holds[at], release[use] = lock, False, at
+            depth[use] -= 1
+    return {"lock": names, "holds": holds, "other": others}
+
+
+def _upgrade(
+    own: dict[str, int], lock: str, at: int, others: list[Any], names: list[str | None], holds: list[bool | None]
+) -> None:
+    """Let an exclusive acquire replace the shared one that its node holds."""
+    if SHARED in others[own[lock]]:
+        names[own[lock]] = holds[own[lock]] = None
+        own[lock], names[at], holds[at] = at, lock, True
