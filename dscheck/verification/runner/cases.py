@@ -7,14 +7,18 @@ from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from dscheck.base.limits import LimitReached
+from dscheck.traces.account import Cause, Doubt, UnreadClock
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.checks import CONFORMANCE
+from dscheck.traces.checks import CONFORMANCE, mutual_exclusion, single_leader
 from dscheck.traces.checks.evidence import unless_confused
 from dscheck.traces.checks.replayed_times import unless_check_is_replayed
 from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
 from dscheck.traces.checks.windows.histories import with_missing_halves
-from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.durations import has_unit, in_unit
+from dscheck.traces.events.event import Fact, Trace
+from dscheck.traces.events.packed_events import marks_of, times_of
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
 from dscheck.traces.lifetimes.crashes import has_claims_as_fields, may_depend_on_other_lines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
@@ -24,6 +28,7 @@ if TYPE_CHECKING:
     from dscheck.verification.runner.logged_fields import LoggedFields
 
 Check = Callable[[Trace], TraceFinding]
+_IMPLAUSIBLE_RATIO = 100
 
 
 class NodeLines(Protocol):
@@ -135,3 +140,34 @@ def unless_values_are_confused(finding: TraceFinding, case: Case) -> TraceFindin
 def with_misspelled_keys(result: TraceResult, case: Case) -> TraceResult:
     """Add an unknown finding if a key of the header looks like a misspelled one."""
     return replace(result, findings=(*result.findings, *misspelled_key_findings(case.trace, case.file)))
+
+
+def with_unread_clocks(acceptance: TraceFinding, case: Case) -> TraceFinding:
+    """Warn that causality was accepted without a clock that the trace has under another key."""
+    unread = (note for note in case.trace.notes if isinstance(note, UnreadClock))
+    return warned(acceptance, *(Omission("unread clock", str(note), "Rename the key.") for note in unread))
+
+
+def unless_unit_is_implausible(finding: TraceFinding, case: Case) -> TraceFinding:
+    """Doubt a finding that compares a duration with integer times, if those can hardly be nanoseconds.
+
+    In a coarser unit, the duration would be relatively shorter. That cannot remove a violation of an upper bound.
+    """
+    trace, options = case.trace, case.options
+    if Fact.AS_NANOSECONDS not in trace.edges.facts or trace.has_header or options.reading.times.unit:
+        return finding
+    span = int(np.ptp(times_of(trace.events)[marks_of(trace.events, "time")]))
+    durations = {name: value for name, value in options.durations().items() if has_unit(value)}
+    long = [name for name, value in durations.items() if span * _IMPLAUSIBLE_RATIO < in_unit(value, "ns")]
+    is_of_lease = finding.check in (mutual_exclusion.CHECK, single_leader.CHECK)
+    used = [name for name in long if name == "lease" or not is_of_lease or finding.data.get("by_timestamps")]
+    if not used:
+        return finding
+    flag = used[0].replace("_", "-")
+    problem = f"The times have no unit. As nanoseconds, the whole trace lasts {span:,} ns, far less than --{flag}."
+    remedy = "Pass --time-unit with s, ms, us or ns."
+    if finding.outcome is TraceOutcome.ACCEPTED:
+        return warned(finding, Omission("unit of time", problem, remedy))
+    if {"lease", "delay_min"}.isdisjoint(used):
+        return finding
+    return unconfirmed(finding, "unit of time", Doubt(Cause.AMBIGUOUS, problem, remedy))

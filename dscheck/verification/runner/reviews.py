@@ -17,7 +17,17 @@ from functools import partial
 from typing import TYPE_CHECKING, Generic, NamedTuple, TypeAlias, TypeVar
 
 from dscheck.traces.causality.late_sends import unless_logged_late
-from dscheck.traces.checks import CHECKS, CONFORMANCE, NAMES, mutual_exclusion, replicated_log, single_leader
+from dscheck.traces.checks import (
+    CHECKS,
+    CONFORMANCE,
+    NAMES,
+    causality,
+    clock_bounds,
+    could_precede,
+    mutual_exclusion,
+    replicated_log,
+    single_leader,
+)
 from dscheck.traces.checks.evidence import INPUT, require_evidence
 from dscheck.traces.checks.windows.gaps import unless_section_has_gap
 from dscheck.traces.events.event import Trace
@@ -81,6 +91,7 @@ EVERY_CHECK = (*NAMES, INPUT)
 EXCLUSION = (single_leader.CHECK, mutual_exclusion.CHECK)
 HISTORIES = tuple(check.name for check in CHECKS if check.of_history)
 WITHOUT_REAL_TIME = tuple(check.name for check in CHECKS if not check.in_real_time)
+WITH_DURATIONS = (*EXCLUSION, clock_bounds.CHECK, could_precede.CHECK)
 REPLICAS = (replicated_log.CHECK,)
 
 ACCEPTED = (TraceOutcome.ACCEPTED,)
@@ -111,6 +122,10 @@ OF_THE_CHECKS: Table[Case] = (
     Review("gaps", EVERY_CHECK, REJECTED, lambda found, case: unless_section_has_gap(found, case.trace)),
     # Two different Python values may have been recorded as one.
     Review("confused values", HISTORIES, APPLIED, cases.unless_values_are_confused),
+    # The clocks may be under a key that the native format does not read. An acceptance gets a warning.
+    Review("unread clocks", (causality.CHECK,), ACCEPTED, cases.with_unread_clocks),
+    # Integer times without a unit are read as nanoseconds, which a duration among the options may contradict.
+    Review("unit of time", WITH_DURATIONS, (*ACCEPTED, *REJECTED), cases.unless_unit_is_implausible),
     # Something was recorded but not checked, or the order of the events is in doubt.
     JointReview(
         "evidence",

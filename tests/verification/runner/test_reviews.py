@@ -174,6 +174,22 @@ VERDICTS = {
         "accepted",
     ),
     "gaps": (Input(OVERLAP, HOLDS, options={"gaps": True}), "unknown: gaps", "rejected: overlap seen"),
+    "unread clocks": (
+        Input(
+            '{"format": "dscheck-trace/1"} ; {"node": "a", "kind": "send", "msg": "m", "lamport": 5} ; '
+            '{"node": "b", "kind": "recv", "msg": "m", "lamport": 2}'
+        ),
+        "accepted: warning of unread clock",
+        "accepted",
+    ),
+    "unit of time": (
+        Input(
+            '{"node": "a", "lock": "L", "hold": true, "ts": 100} ; {"node": "b", "lock": "L", "hold": true, "ts": 140}',
+            options={"lease": "30s"},
+        ),
+        "unknown: unit of time",
+        "rejected: two could hold",
+    ),
     "confused values": (
         Input(
             '{"node": "a", "kind": "invoke", "f": "write", "value": 1, "confused_values": "Ok and Err differ."} ; '
