@@ -188,6 +188,7 @@ def verify(
     hidden: Iterable[str] = (),
     sends_only: bool = False,
     ignored: Iterable[str] = (),
+    fields: Mapping[str, str] | None = None,
     words: Mapping[str, str] | None = None,
     processes: Mapping[str, str] | None = None,
     model: str | type | None = None,
@@ -235,8 +236,8 @@ def verify(
     >>> assert report.ok                                         # doctest: +SKIP
 
     Args:
-        trace: a file, a directory, a `Trace` or a `TraceRecorder`; several of these; an iterable of dicts with the
-            fields of the native format; or pytest's `caplog`, or a list of `logging.LogRecord`.
+        trace: a file, a directory, a `Trace` or a `TraceRecorder`; several of these; an iterable of dicts, one for each
+            event; or pytest's `caplog`, or a list of `logging.LogRecord`.
         spec: the spec to validate against; by default the one that the header names, if any.
         checks: the names of the checks to run; by default all that apply.
         rules: a rule file to check, on all inputs as one run. Unless an event has an `as`, other checks then run only
@@ -246,7 +247,9 @@ def verify(
         hidden: actions of the spec that may occur without an event.
         sends_only: validate sends and actions alone, with deliveries skipped and message handlers hidden.
         ignored: recorded actions to skip.
-        words: maps names in the trace to actions, messages or operations.
+        fields: the key that holds a field, as in `{"lock": "job_id"}`, or any other source of a mapping file.
+        words: the meaning of an event name, as in `{"GRANT": "acquire"}`. It also maps names in the trace to actions,
+            messages or operations.
         processes: maps node names to processes of the spec.
         model: the sequential specification of a history: a name such as `cas-register`, a spec file, or a class whose
             methods are the operations.
@@ -312,6 +315,7 @@ def verify(
         hidden=names_in(hidden),
         sends_only=sends_only,
         ignored=names_in(ignored),
+        fields=fields or {},
         words=words or {},
         processes=processes or {},
         model=None if isinstance(model, type) else model,
@@ -342,6 +346,6 @@ def verify(
         with_order=with_order,
         context=context,
     )
-    sources, reading = trace_sources(trace, options.reading)
+    sources, reading = trace_sources(trace, options.reading, options)
     report = verify_traces(sources, replace(options, reading=reading))
     return replace(report, text=traces_as_text(report).rstrip("\n"))

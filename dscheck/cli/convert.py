@@ -9,11 +9,12 @@ from typing import Any
 import click
 
 from dscheck.base.diagnostics import UserError
-from dscheck.cli.check_runner import with_options
+from dscheck.base.options import names_in
+from dscheck.cli.check_runner import single_option, with_options
 from dscheck.cli.console import write_stderr
 from dscheck.cli.output_file import open_output, write_output
 from dscheck.cli.output_options import output_option
-from dscheck.cli.trace_options import READING_OPTIONS, reading_from, reject_specs
+from dscheck.cli.trace_options import READING_OPTIONS, STATING_OPTIONS, reading_from, reject_specs
 from dscheck.host.files import path_relative_to
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
@@ -48,20 +49,30 @@ from dscheck.traces.logs.syntax.files.sources import keeping_pipes
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.times.time_bases import header_with_time_bases
 from dscheck.traces.options import VerifyOptions
+from dscheck.verification.plain.passes import begins_as_plain_trace, recognized_mapping
+from dscheck.verification.plain.readings import RECOGNIZED
+from dscheck.verification.runner.plain_traces import allows_recognition
 from dscheck.verification.runner.supervision import unreadable
 from dscheck.verification.runner.two_times import TWO_TIMES
 from dscheck.verification.runner.verification import verify
 
-_SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
+_MAPPING = "mapping"
+_SUFFIXES = {".map": _MAPPING, ".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
 
 
 @click.command()
 @click.argument("traces", nargs=-1, metavar="TRACE...", type=click.Path())
 @click.option(
-    "--to", "form", type=click.Choice(list(WRITERS)), help="The format to write.  [default: by the extension of -o]"
+    "--to",
+    "form",
+    type=click.Choice([*WRITERS, _MAPPING]),
+    help="The format to write; `mapping` is that of a plain trace, to edit.  [default: by the extension of -o]",
 )
+@single_option("--checks", metavar="NAME,…", help="The checks that a plain trace is for, whose weak names then count.")
 @with_options(
-    *READING_OPTIONS, output_option("Write to FILE. The extension .jsonl implies --to native, and .itf.json --to itf.")
+    *READING_OPTIONS,
+    *STATING_OPTIONS,
+    output_option("Write to FILE. The extension .jsonl implies --to native, and .itf.json --to itf."),
 )
 def convert(traces: tuple[str, ...], form: str | None, output: str | None, **given: Any) -> int:
     """Convert traces to another format.
@@ -87,8 +98,12 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             files = trace_files(traces, skipped)
             if target is not None:
                 target.protect(files)
+            stated = _stated_options(given)
+            if form == _MAPPING:
+                write_output(_mapping_of(files, stated), target)
+                return EXIT_MET
             # The converted trace may be verified with --durations.
-            reading = reading_from(given).with_needs(separates_systems=True, needs_last_lines=True)
+            reading = _with_recognized_mapping(files, stated).with_needs(separates_systems=True, needs_last_lines=True)
             parts, apart = _read_with_true_times(files, given["source_format"], reading)
             read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
             _refuse_stacks(read)
@@ -119,6 +134,43 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             raise UserError(f"{where}: {problem.message}{chosen}", problem.help) from error
         write_output(text, target)
     return EXIT_MET
+
+
+def _stated_options(given: dict[str, Any]) -> VerifyOptions:
+    return VerifyOptions(
+        checks=names_in(given["checks"]),
+        format=given["source_format"],
+        reading=reading_from(given),
+        fields=given["fields"],
+        words=given["words"],
+    )
+
+
+def _mapping_of(files: list[str], options: VerifyOptions) -> str:
+    """Return the mapping that is recognized for some files, or raise `UserError` if there is none."""
+    mapping = recognized_mapping(files, options) if allows_recognition(options) else None
+    if mapping is None:
+        remedy = "run `dscheck verify` on it, which says what it can read and what to add; then pass the same options"
+        raise UserError(f"{files[0]}: no lock, leader or logical clock was recognized", remedy)
+    return mapping
+
+
+def _with_recognized_mapping(files: list[str], options: VerifyOptions) -> ReadOptions:
+    """Return the options for reading, with the mapping of a plain trace.
+
+    Raises:
+        UserError: the converted trace would lose a doubt about its reading, and so get another verdict.
+    """
+    if not allows_recognition(options) or not (options.fields or begins_as_plain_trace(files, options)):
+        return options.reading
+    report = verify(files, options)
+    if (mapping := recognized_mapping(files, options)) is None or not all(one.is_recognized for one in report.traces):
+        return options.reading
+    for result in report.traces:
+        if result.command:
+            remedy = f"{result.suggestion}\n{result.command}\nThen convert it with the same options."
+            raise UserError(f"{result.name}: its reading is unclear", remedy)
+    return replace(options.reading, mapping=mapping, mapping_file=RECOGNIZED)
 
 
 def _read_with_true_times(files: list[str], form: str | None, reading: ReadOptions) -> tuple[list[Part], str]:

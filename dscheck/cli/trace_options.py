@@ -15,6 +15,7 @@ from dscheck.host.terminal import dscheck_command
 from dscheck.traces.events.event import ORDERS
 from dscheck.traces.events.tagged_values import decode
 from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names
+from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.readers import READERS
 from dscheck.traces.logs.syntax.json_text import STRICT_RECORD_DECODER
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -138,6 +139,27 @@ def pairs_from(_context: click.Context, option: click.Parameter, texts: tuple[st
     for text in texts:
         left, _, right = (part.strip() for part in text.partition("="))
         if not (left and right):
-            raise click.BadParameter(f"'{text}' does not have the form WORD=NAME, such as n1=Node[0]")
+            raise click.BadParameter(f"'{text}' does not have the form {option.metavar}")
         pairs.setdefault(left, []).append(right)
     return {left: last_value(f"{option.opts[0]} {left}", values) for left, values in pairs.items()}
+
+
+STATING_OPTIONS = (
+    click.option(
+        "--field",
+        "fields",
+        multiple=True,
+        callback=pairs_from,
+        metavar="FIELD=KEY",
+        help="Name the key that holds a field, as in lock=job_id or node=who. The other fields are still recognized.",
+    ),
+    click.option(
+        "--word",
+        "words",
+        multiple=True,
+        callback=pairs_from,
+        metavar="WORD=NAME",
+        help=f"Say what an event means, as in GRANT=acquire: {', '.join(Meaning)}. "
+        "Or rename a recorded action, message, operation or role, as in tok=Token, fetch=read or active=leader.",
+    ),
+)

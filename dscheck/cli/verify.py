@@ -17,7 +17,14 @@ from dscheck.cli.check_runner import (
 )
 from dscheck.cli.grouped_help import GroupedCommand
 from dscheck.cli.output_options import TRACE_FORMATS, format_options
-from dscheck.cli.trace_options import READING_OPTIONS, initial_value, pairs_from, reading_from, reject_specs
+from dscheck.cli.trace_options import (
+    READING_OPTIONS,
+    STATING_OPTIONS,
+    initial_value,
+    pairs_from,
+    reading_from,
+    reject_specs,
+)
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.checks import NAMES, could_precede
 from dscheck.traces.events.durations import Duration, has_unit, in_unit
@@ -62,14 +69,6 @@ _SPEC_OPTIONS = (
     ),
     click.option("--sends-only", is_flag=True, help="Validate sends and actions alone, with message handlers hidden."),
     click.option("--ignore", "ignored", multiple=True, metavar="ACTION", help="Skip events of this action or message."),
-    click.option(
-        "--word",
-        "words",
-        multiple=True,
-        callback=pairs_from,
-        metavar="WORD=NAME",
-        help="Rename a recorded action, message, operation or role, as in tok=Token, fetch=read or active=leader.",
-    ),
     click.option(
         "--node",
         "processes",
@@ -187,7 +186,15 @@ _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
     },
 )
 @click.argument("traces", nargs=-1, metavar="TRACE...", type=click.Path())
-@with_options(*_SPEC_OPTIONS, *_CHECK_OPTIONS, *_RUN_OPTIONS, *READING_OPTIONS, *_LIMIT_OPTIONS, *_OUTPUT_OPTIONS)
+@with_options(
+    *_SPEC_OPTIONS,
+    *_CHECK_OPTIONS,
+    *_RUN_OPTIONS,
+    *READING_OPTIONS,
+    *STATING_OPTIONS,
+    *_LIMIT_OPTIONS,
+    *_OUTPUT_OPTIONS,
+)
 def verify(traces: tuple[str, ...], **flags: Any) -> int:
     """Check the logs, histories or traces of a running system.
 
@@ -271,6 +278,7 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         sends_only=flags["sends_only"],
         hidden=flags["hidden"],
         ignored=flags["ignored"],
+        fields=flags["fields"],
         words=flags["words"],
         processes=flags["processes"],
         model=flags["model"],

@@ -23,6 +23,7 @@ from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.testing.assumption_log import log_assumptions
+from dscheck.traces.checks import NAMES as CHECK_NAMES
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.durations import Duration
 from dscheck.traces.events.event import Trace
@@ -378,6 +379,77 @@ def assert_causal(trace: TraceLike, *, complete: bool = False, **options: Any) -
     return _assert_accepted(trace, "causality", complete=complete, **options)
 
 
+def assert_mutual_exclusion(trace: TraceLike, *, complete: bool = False, **options: Any) -> TraceReport:
+    """Assert that no two nodes of a trace hold a lock, or are in a critical section, at the same time.
+
+    >>> assert_mutual_exclusion([{"process": "P1", "event": "enter_cs"}, ...])  # doctest: +SKIP
+
+    Args:
+        trace: a file, trace or recorder, a list of dicts, or `caplog`.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
+        options: further keywords of `verify`, such as `fields`, `words` or `lease`, except `checks`.
+
+    Raises:
+        AssertionError: two holds overlap, or the trace does not show whether they do.
+    """
+    __tracebackhide__ = True
+    return _assert_accepted(trace, "mutual-exclusion", complete=complete, **options)
+
+
+def assert_single_leader(trace: TraceLike, *, complete: bool = False, **options: Any) -> TraceReport:
+    """Assert that a trace has at most one leader in each term or, if it has no terms, at a time.
+
+    Args:
+        trace: a file, trace or recorder, a list of dicts, or `caplog`.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
+        options: further keywords of `verify`, such as `fields` or `words`, except `checks`.
+
+    Raises:
+        AssertionError: there are two leaders, or the trace does not show whether there are.
+    """
+    __tracebackhide__ = True
+    return _assert_accepted(trace, "single-leader", complete=complete, **options)
+
+
+def assert_accepted(trace: TraceLike, **options: Any) -> TraceReport:
+    """Assert that some check applies to a trace, and that all which do accept it.
+
+    Args:
+        trace: a file, trace or recorder, a list of dicts, or `caplog`.
+        options: the keywords of `verify`, including `checks`.
+
+    Raises:
+        AssertionError: the trace is rejected or unknown.
+    """
+    __tracebackhide__ = True
+    checks = options.pop("checks", None)
+    return _assert_accepted(trace, checks, **options)
+
+
+def assert_rejected(trace: TraceLike, by: str | None = None, **options: Any) -> TraceReport:
+    """Assert that a trace violates a property, as a test of a planted bug does.
+
+    >>> assert_rejected("traces/plain/lock_faulty.jsonl", by="mutual-exclusion")  # doctest: +SKIP
+
+    Args:
+        trace: a file, trace or recorder, a list of dicts, or `caplog`.
+        by: the check or the rule that must reject it; by default, any.
+        options: the keywords of `verify`.
+
+    Raises:
+        AssertionError: the trace is accepted, unknown or unreadable, or only something else rejects it.
+    """
+    __tracebackhide__ = True
+    if by in CHECK_NAMES and "rules" not in options:
+        options.setdefault("checks", by)
+    report = _report_on_one_run(trace, options)
+    findings = (finding for result in report.traces for finding in result.findings)
+    rejecting = {finding.check for finding in findings if finding.outcome is TraceOutcome.REJECTED}
+    if report.errors or not rejecting or (by is not None and by not in rejecting):
+        _fail_with(report, f"the trace is not rejected{f' by {by}' if by else ''}")
+    return report
+
+
 def assert_linearizable(
     history: TraceLike,
     model: str | type | None = None,
@@ -454,15 +526,24 @@ def _assert_accepted(trace: TraceLike, built_in_check: str | None, /, **options:
     __tracebackhide__ = True
     if "checks" in options:
         raise TypeError("an assertion chooses its own check; to pass `checks`, call `dscheck.verify`")
-    report = verify(OneRun(trace), checks=built_in_check, **options)
-    if report.interrupted:
-        raise KeyboardInterrupt
+    report = _report_on_one_run(trace, {"checks": built_in_check, **options})
     if not report.ok:
         wrong = report.outcome if report.outcome is not TraceOutcome.UNKNOWN else "not accepted"
-        text = traces_as_text(with_advice_spelled(report, as_argument))
-        raise AssertionError(f"the trace is {wrong}\n\n{text.rstrip()}")
+        _fail_with(report, f"the trace is {wrong}")
     _log_caveats(report)
     return report
+
+
+def _report_on_one_run(trace: TraceLike, options: Mapping[str, Any]) -> TraceReport:
+    report = verify(OneRun(trace), **options)
+    if report.interrupted:
+        raise KeyboardInterrupt
+    return report
+
+
+def _fail_with(report: TraceReport, headline: str) -> NoReturn:
+    __tracebackhide__ = True
+    raise AssertionError(f"{headline}\n\n{traces_as_text(with_advice_spelled(report, as_argument)).rstrip()}")
 
 
 # --- Session cache ---

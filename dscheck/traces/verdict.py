@@ -45,6 +45,9 @@ class TraceResult:
         lines: for a service log, what became of its lines.
         assumed: those of `notes` that are assumptions on which a verdict depends.
         routine_notes: those of `notes` that no verdict depends on. Outputs without details omit them.
+        suggestion: for an unknown result on a plain trace, what `command` assumes.
+        command: the command, or the call in Python, that states what was unclear.
+        is_recognized: it is a plain trace, whose `reading` dscheck has derived from its keys and event names.
     """
 
     file: str
@@ -64,6 +67,9 @@ class TraceResult:
     lines: LineCounts | None = None
     assumed: tuple[str, ...] = ()
     routine_notes: tuple[str, ...] = ()
+    suggestion: str = ""
+    command: str = ""
+    is_recognized: bool = False
 
     @property
     def answered(self) -> tuple[TraceFinding, ...]:
@@ -181,4 +187,9 @@ class TraceReport(ShownInNotebooks):
         return self.text
 
     def __repr__(self) -> str:
-        return f"<TraceReport: {len(self.traces)} traces, {self.outcome}>"
+        """Include the first reason for a failure, since pytest shows this for `assert dscheck.verify(…)`."""
+        failed = [one for trace in self.traces for one in trace.answered if one.outcome is not TraceOutcome.ACCEPTED]
+        failed.sort(key=lambda finding: finding.outcome is not TraceOutcome.REJECTED)
+        reasons = [*(error.message for error in self.errors), *(f"{one.check}: {one.reason}" for one in failed)]
+        reason = ": " + " ".join(reasons[0].split("\n", 1)[0].split()) if reasons else ""
+        return f"<TraceReport: {len(self.traces)} traces, {self.outcome}{reason}>"

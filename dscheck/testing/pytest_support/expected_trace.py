@@ -48,9 +48,9 @@ _TEXTS = ("spec", "rules", "check", "expect", "by", "model", "format", "mapping"
 _DURATIONS = ("skew", "delay_min", "delay_max", "lease")
 _NUMBERS = ("line", "drift_ppm", *_DURATIONS)
 _LISTS = ("checks", "hidden", "ignored", "delivery")
-_TABLES = ("set", "nodes", "words")
+_TABLES = ("set", "nodes", "words", "fields")
 _TYPICAL_KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")  # By these a sidecar is recognised.
-_RENAMED = {"--from": "format", "--ignore": "ignored", "--node": "nodes", "--word": "words"}
+_RENAMED = {"--from": "format", "--ignore": "ignored", "--node": "nodes", "--word": "words", "--field": "fields"}
 _OPTIONS = {_RENAMED.get(flag, flag[2:].replace("-", "_")): option for flag, option in check_options().items()}
 KEYS = ("trace", "expect", "by", "line", *_OPTIONS)
 _SETTING_VALUES = {
@@ -297,7 +297,7 @@ def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
             raise WrongSidecar(f"{shown}: `{name}` is {value!r}, which is not {kind}")
         if name == "initial":
             _check_initial(value, shown)
-        if name in ("words", "nodes"):
+        if name in ("words", "nodes", "fields"):
             _check_renamings(name, value, shown)
         if name == "set" and value.get("expect") in _OUTCOMES:
             raise _below_table("expect", name, shown)

@@ -5,6 +5,7 @@
 | `syntax` | Which lines, fields and times does the text contain? |
 | `meaning` | Which node wrote a line, and which event do its fields or a mapping file make of it? |
 | `readers` | Which format has the file, and what is its trace? |
+| `plain` | Which mapping file do its keys and event names suggest, if it has none? |
 | `templates` | Which events do the templates of a rule file find in it? |
 | `runs` | Which files belong to one run, and what is their joint trace? |
 

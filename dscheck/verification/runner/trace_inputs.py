@@ -15,7 +15,9 @@ from dscheck.traces.logs.syntax.files.input_files import working_directory
 from dscheck.traces.logs.syntax.files.sources import CAPTURED_LOG, NamedText
 from dscheck.traces.logs.syntax.logging_records import as_json_lines
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.recorder import TraceRecorder
+from dscheck.verification.runner.plain_traces import as_plain_trace
 
 
 @runtime_checkable
@@ -39,8 +41,13 @@ TraceLike = Recorded | Iterable[Recorded] | Iterable[Mapping[str, Any]] | Iterab
 _RECORDS = "records"
 
 
-def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Trace], ReadOptions]:
+def trace_sources(
+    given: TraceLike, options: ReadOptions, question: VerifyOptions | None = None
+) -> tuple[list[str | Trace], ReadOptions]:
     """Convert paths, traces, recorders, native records or those of `logging` to file names and traces.
+
+    Args:
+        question: the options of a verification, under which dicts may be a plain trace.
 
     Returns:
         The sources, and the options to read them with. Several recorders are one run unless `options` says otherwise.
@@ -50,12 +57,14 @@ def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Tr
         TypeError: the argument has another type, or mixes records with other inputs.
     """
     if isinstance(given, OneRun):
-        sources, _ = trace_sources(given.inputs, options)
+        sources, _ = trace_sources(given.inputs, options, question)
         return sources, options.with_run(presumes_one_run=len(sources) > 1)
     if isinstance(given, CapturedLog) and not isinstance(given, Iterable | TraceRecorder):
         return [_captured(given.records)], options
     items: list[Any] = [given] if isinstance(given, str | PathLike | Trace | TraceRecorder | Mapping) else list(given)
     if items and all(isinstance(item, Mapping) for item in items):
+        if question is not None and (plain := as_plain_trace(items, _RECORDS, question)):
+            return [plain], options
         traces = read_records(items, _RECORDS, options)
         return [replace(trace, execution_of=_RECORDS if len(traces) > 1 else "") for trace in traces], options
     if items and all(isinstance(item, LogRecord) for item in items):

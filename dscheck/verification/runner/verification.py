@@ -31,6 +31,9 @@ A verdict can change at these steps, in this order, and at no other:
     10. What a cached Go test has left unknown is decided in further passes, by the true times.
     11. `OF_A_REPORT` applies --finished, --durations and --strict.
 
+    For plain traces, in `verification.plain`
+    12. Steps 1 to 11 run under a recognized mapping. Its guesses are weighed against the verdict, and step 11 repeats.
+
 Before step 1, the readers, `Inputs` and `preparation` attach their doubts to the trace, such as a damaged line or an
 unreadable file. The checks, the rules and step 2 weigh these. The attempts of a spec, in `specs`, are part of step 1.
 At any step, a limit, Ctrl-C or an error makes unknown whatever it stops; see `supervision`.
@@ -55,6 +58,7 @@ from dscheck.verification.runner import reviews
 from dscheck.verification.runner.cached_tests import needs_true_times, with_true_times
 from dscheck.verification.runner.explaining.diagrams import with_true_titles
 from dscheck.verification.runner.one_pass import verify_in_one_pass
+from dscheck.verification.runner.plain_traces import verify_with_recognition
 from dscheck.verification.runner.python_models import with_python_model
 from dscheck.verification.runner.trial_merge import is_accepted
 from dscheck.version import version
@@ -82,22 +86,30 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
     for source in sources:
         expanded += trace_files([source], skipped) if isinstance(source, str) else [source]
 
-    go_cache = GoCache(options.format, options.reading)  # It notices cached tests in every file that is read.
-    with noting_explanation_errors() as explanation_errors, go_cache.watching():
-        for source in expanded:
-            if isinstance(source, Trace):  # Its log will not be read, so the trace itself says what was cached.
-                go_cache.adopt(source)
-        report = _by_rules_and_checks(expanded, options, observer)  # steps 1 to 9
-        go_cache.omits_times = True  # From here on, readers see only the true times. That holds for quotations too.
-        if needs_true_times(report):  # step 10
-            again = _by_rules_and_checks(expanded, _with_time_left(options, start_time), observer)
-            report = with_true_times(report, again)
-        report = _with_final_verdicts(report, options)  # step 11
-        report = _without_outlines(_quoted(report, expanded, options))
+    def as_given(some: Sequence[str | Trace], own: VerifyOptions) -> TraceReport:
+        return _verify_as_given(some, _with_time_left(own, start_time) if own is not options else own, observer)
 
-    report = _with_notes_unless_accepted(report, explanation_errors)
+    report = _with_final_verdicts(verify_with_recognition(expanded, options, as_given), options)  # step 12
     errors = report.errors if expanded else (*report.errors, _NO_INPUT)
     return replace(report, errors=errors, seconds=perf_counter() - start_time, skipped=tuple(skipped))
+
+
+def _verify_as_given(sources: Sequence[str | Trace], options: VerifyOptions, observer: Observer) -> TraceReport:
+    """Verify some sources under one reading (steps 1 to 11)."""
+    start_time = perf_counter()
+    go_cache = GoCache(options.format, options.reading)  # It notices cached tests in every file that is read.
+    with noting_explanation_errors() as explanation_errors, go_cache.watching():
+        for source in sources:
+            if isinstance(source, Trace):  # Its log will not be read, so the trace itself says what was cached.
+                go_cache.adopt(source)
+        report = _by_rules_and_checks(sources, options, observer)  # steps 1 to 9
+        go_cache.omits_times = True  # From here on, readers see only the true times. That holds for quotations too.
+        if needs_true_times(report):  # step 10
+            again = _by_rules_and_checks(sources, _with_time_left(options, start_time), observer)
+            report = with_true_times(report, again)
+        report = _with_final_verdicts(report, options)  # step 11
+        report = _without_outlines(_quoted(report, sources, options))
+    return _with_notes_unless_accepted(report, explanation_errors)
 
 
 def _by_rules_and_checks(sources: Sequence[str | Trace], options: VerifyOptions, observer: Observer) -> TraceReport:

@@ -1,0 +1,18 @@
+"""Recognizes a *plain trace*: structured records that name their events in the program's own words.
+
+    {"pid": 1, "event": "ENTER_CS"}          node = pid
+    {"pid": 1, "event": "EXIT_CS"}    ==>    hold = event
+                                               ENTER_CS -> true
+                                               EXIT_CS -> false
+
+The result is an ordinary mapping file, which the readers apply, and which `dscheck convert --to mapping` prints.
+
+1. `records` reads the records of any container.
+2. `survey` arranges a sample of them, which has every key and event name, as columns.
+3. `locks`, `leaders` and `clocks` each find their topic in the survey, by `meaning.vocabulary` and by what the user has
+   stated. `messages` serves `clocks`, and `nodes` and `times` find what all topics share.
+4. `recognition` joins their rules.
+
+A guess may lead to an unknown result, but never to a wrong verdict. So nothing here searches a value for words, and
+whatever remains a guess is kept in the `Recognition`, for `verification.plain` to weigh against the verdict.
+"""

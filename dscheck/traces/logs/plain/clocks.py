@@ -1,0 +1,127 @@
+"""Recognizes Lamport and vector clocks."""
+
+import re
+from collections import Counter
+from typing import Any
+
+from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name
+from dscheck.traces.logs.plain.messages import at_merges, read_messages
+from dscheck.traces.logs.plain.survey import Column, Events, Survey
+from dscheck.traces.logs.plain.times import counts_ticks
+from dscheck.traces.logs.plain.topic import CLOCKS, Topic, copied, origin
+from dscheck.traces.logs.syntax.clock_parsing import clock_in_text
+from dscheck.traces.logs.syntax.fields import is_valid
+
+_LAMPORT_TIMES = ("timestamp", "ts", "time", "t")
+_OF_MESSAGES = (CLOCKS, "delivery")
+
+
+def recognize_clocks(survey: Survey, messages: Events | None, nodes: dict[int, str]) -> Topic | None:
+    """Return the reading of the clocks of an input, if it has any.
+
+    Args:
+        nodes: the node of each record that has one.
+    """
+    vectors = [column for column in survey.candidates("vc") if _holds_vectors(column) or "vc" in survey.stated.fields]
+    scalars = [column for column in survey.candidates("lc") if _holds_counts(column) or "lc" in survey.stated.fields]
+    is_strong = bool(vectors or scalars)
+    has_messages = messages is not None and bool(messages.rows(Meaning.SEND) and messages.rows(Meaning.RECV))
+    is_asked = not set(_OF_MESSAGES).isdisjoint(survey.stated.checks)
+    guessed: list[Column] = []
+    if messages is not None and has_messages and not is_strong:
+        vectors = [column for column in survey.candidates("clock") if _holds_vectors(column)]
+        scalars = [column for column in survey.candidates("clock") if _holds_counts(column)]
+        is_strong = bool(vectors) or (bool(scalars) and _counts_steps(scalars, messages, nodes))
+        if not (vectors or scalars):
+            scalars = guessed = _ticks_at(survey, messages.rows())
+            is_strong = bool(guessed)
+    if not (is_strong or has_messages):
+        return None
+    rules = [*copied("lc", scalars), *copied("vc", vectors)]
+    phrases = [*origin("Lamport clock", scalars), *origin("vector clock", vectors)]
+    rows = {row for column in (*vectors, *scalars) for row in column.values if row in nodes}
+    sources = {"lc": scalars, "vc": vectors, "guessed lc": guessed}
+    if messages is not None:
+        messages = at_merges(messages, has_vectors=bool(vectors))
+        reading = read_messages(survey, messages, nodes, scalars)
+        rows.update(messages.rows())
+        rules += reading.rules
+        phrases += reading.phrases
+        sources |= reading.sources
+    if vectors and (order := _order_of_entries(vectors[0], nodes, messages)):
+        rules.append(f"header.nodes = {', '.join(order)}")
+    has_native_clocks = all(column.source.lower() in ("lc", "vc") for column in (*vectors, *scalars))
+    has_native_kinds = messages is None or (
+        messages.column.key.lower() == "kind" and {value.lower() for value in messages.names} <= {"send", "recv"}
+    )
+    return Topic(
+        CLOCKS,
+        rules,
+        phrases,
+        sorted(rows),
+        messages,
+        sources,
+        has_native_events=has_native_kinds,
+        is_native=has_native_kinds and (has_native_clocks or bool(guessed)),
+        is_weak=not (is_strong or is_asked),
+    )
+
+
+def vector_of(value: Any) -> dict[str, int] | list[int] | None:
+    """Return the vector that a value is or spells, if any."""
+    vector = clock_in_text(value) if isinstance(value, str) else value
+    return vector if isinstance(vector, dict | list) and is_valid("vc", vector) else None
+
+
+def _holds_vectors(column: Column) -> bool:
+    """Return whether most values are vectors. The reader reports the others, so one typo does not hide the column."""
+    return sum(vector_of(value) is not None for value in column.values.values()) * 2 > len(column.values)
+
+
+def _holds_counts(column: Column) -> bool:
+    return sum(str(value).isdecimal() for value in column.values.values()) * 2 > len(column.values)
+
+
+def _counts_steps(columns: list[Column], messages: Events, nodes: dict[int, str]) -> bool:
+    """Return whether most changes of a clock outside receives add 1, unlike those of a real time."""
+    receives = set(messages.rows(Meaning.RECV))
+    clocks = {row: value for column in reversed(columns) for row, value in column.values.items() if type(value) is int}
+    last: dict[str, int] = {}
+    steps: Counter[int] = Counter()
+    for row in sorted(clocks.keys() & nodes.keys()):
+        if row not in receives and nodes[row] in last and clocks[row] != last[nodes[row]]:
+            steps[clocks[row] - last[nodes[row]]] += 1
+        elif row not in receives and nodes[row] not in last and clocks[row] == 1:
+            steps[1] += 1
+        last[nodes[row]] = clocks[row]
+    return steps[1] * 2 > steps.total()
+
+
+def _ticks_at(survey: Survey, rows: list[int]) -> list[Column]:
+    """Return a `timestamp` of small integers, which may be a Lamport clock."""
+    if "ts" in survey.stated.fields:
+        return []
+    times = (column for column in survey.candidates("ts") if plain_name(column.key) in _LAMPORT_TIMES)
+    return [column for column in times if column.covers(rows) and counts_ticks(column)][:1]
+
+
+def _order_of_entries(column: Column, nodes: dict[int, str], messages: Events | None) -> list[str]:
+    """Return the node of each entry of vectors that are lists, if the ticks show that: each node raises its own."""
+    receives = set(messages.rows(Meaning.RECV)) if messages else set()
+    last: dict[str, list[int]] = {}
+    ticks: dict[str, Counter[int]] = {}
+    for row, value in column.values.items():
+        if row not in nodes or not isinstance(vector := vector_of(value), list):
+            continue
+        earlier = last.get(nodes[row], [0] * len(vector))
+        raised = [at for at, (old, new) in enumerate(zip(earlier, vector, strict=False)) if new > old]
+        own = ticks.setdefault(nodes[row], Counter())
+        own.update(raised if row not in receives and len(raised) == 1 else ())
+        last[nodes[row]] = vector
+    width = max(map(len, last.values()), default=0)
+    owners = {own.most_common(1)[0][0]: node for node, own in ticks.items() if own}
+    # Nodes that only receive get the remaining entries in the order of their names.
+    others = iter(sorted(ticks.keys() - set(owners.values())))
+    order = [owners.get(at) or next(others, f"entry {at}") for at in range(width)]
+    are_writable = all(re.fullmatch(r"[\w.:@ -]+", name) for name in order)
+    return order if are_writable and ticks.keys() <= set(order) else []

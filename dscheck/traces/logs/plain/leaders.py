@@ -1,0 +1,144 @@
+"""Recognizes who leads, from event names such as `became_leader`, or from a key that holds a role."""
+
+import re
+
+from dscheck.traces.logs.meaning.detection.log_fields import NESTED_FIELDS, is_term
+from dscheck.traces.logs.meaning.vocabulary import (
+    ALIASES,
+    LEADING_ROLES,
+    OTHER_ROLES,
+    STRONG_BESIDE_TERM,
+    Form,
+    Meaning,
+    plain_name,
+)
+from dscheck.traces.logs.plain.survey import Column, Events, Survey
+from dscheck.traces.logs.plain.topic import LEADERS, Topic, copied, expression_of, meanings, origin, spelled, translated
+
+_ROLES = {Meaning.LEADER: "leader", Meaning.FOLLOWER: "follower"}
+_BETWEEN = " @ "  # separates the values that a rule joins
+
+
+def recognize_leaders(survey: Survey, container: str) -> Topic | None:
+    """Return the reading of the leaders of an input, if it has any."""
+    roles = _role_columns(survey)
+    events, is_strong = _counting_names(survey)
+    leading = [
+        row
+        for column, values in roles
+        for row, value in column.values.items()
+        if values.get(spelled(value)) == "leader"
+    ]
+    if events is None and not leading:
+        return None
+    named_rows = events.rows() if events else []
+    with_roles = (row for column, values in roles for row, value in column.values.items() if spelled(value) in values)
+    rows = sorted({*named_rows, *with_roles})
+    terms = [column for column in survey.candidates("term") if all(map(is_term, column.values.values()))]
+    terms = [column for column in terms if column.names_at(rows)] or terms[:1]
+    groups = [column for column in survey.candidates("group") if column.names_at(rows)][:1]
+    leaders = _leader_columns(survey, events)
+    rules = [line for column, values in reversed(roles) for line in translated("role", column, values)]
+    phrases = origin("role", [column for column, _ in roles])
+    if events is not None:
+        rules += translated(
+            "role", events.column, {value: _ROLES[name.meaning] for value, name in events.names.items()}
+        )
+        phrases += meanings(
+            (events.spellings(Meaning.LEADER), "leads"), (events.spellings(Meaning.FOLLOWER), "follows")
+        )
+    rules += [*copied("term", terms), *copied("group", groups)]
+    phrases += [*origin("leader", leaders), *origin("term", terms), *origin("group", groups)]
+    sources = {"role": [column for column, _ in roles], "leader": leaders, "term": terms, "group": groups}
+    has_native_roles = bool(roles) and _is_native(roles[0][0], container)
+    return Topic(
+        LEADERS,
+        rules,
+        phrases,
+        rows,
+        events,
+        sources,
+        frozenset({*leading, *(events.rows(Meaning.LEADER) if events else ())}),
+        has_native_roles,
+        is_native=has_native_roles and roles[0][0].covers(named_rows) and not leaders,
+        is_weak=not (leading or is_strong or LEADERS in survey.stated.checks),
+    )
+
+
+def _is_native(column: Column, container: str) -> bool:
+    """Return whether the readers take a role from this column. Only those of service logs know its aliases."""
+    outer, _, _ = column.source.rpartition(".")
+    if container == "json" or (outer and outer not in NESTED_FIELDS):
+        return False
+    return plain_name(column.key) in (ALIASES["role"] if container == "log" else ("role",))
+
+
+def _role_columns(survey: Survey) -> list[tuple[Column, dict[str, str]]]:
+    """Return the columns that hold roles, each with the role that its values stand for."""
+    found = []
+    for column in survey.candidates("role"):
+        values = {value: _role_of(survey, value) for value in sorted(column.names_at(column.values))}
+        roles = {value: role for value, role in values.items() if role}
+        is_about_roles = "role" in survey.stated.fields or plain_name(column.key) in ALIASES["role"]
+        # `to: coordinator` may be a peer. As a role it comes with others, and with nothing else.
+        has_only_roles = len(roles) == len(values) and len(set(roles.values())) > 1
+        if roles and (has_only_roles or is_about_roles):
+            found.append((column, roles))
+    flags = (one for one in survey.candidates("is_leader") if {bool}.issuperset(map(type, one.values.values())))
+    return found + [(column, {"true": "leader", "false": "follower"}) for column in flags]
+
+
+def _role_of(survey: Survey, value: str) -> str | None:
+    if survey.is_stated_word(value) and (name := survey.name_of(value)):
+        return _ROLES.get(name.meaning)
+    word = plain_name(value).removeprefix("state")  # Go's `StateLeader`
+    return "leader" if word in LEADING_ROLES else "follower" if word in OTHER_ROLES else None
+
+
+def _counting_names(survey: Survey) -> tuple[Events | None, bool]:
+    """Choose the column of names and the names that count, and say whether those of a leader are strong."""
+    options = []
+    has_terms = bool(survey.candidates("term"))
+    for column, names in survey.events_of(Meaning.LEADER, Meaning.FOLLOWER):
+        every = Events(column, names)
+        reported = {row for leader in _leader_columns(survey, every) for row in leader.values}
+        # `new_leader` says nothing unless a key names that leader.
+        unnamed = {str(column.values[row]) for row in every.rows() if row not in reported}
+        known = {value: name for value, name in names.items() if name.form is not Form.REPORT or value not in unnamed}
+        leading = {value: name for value, name in known.items() if name.meaning is Meaning.LEADER}
+        strong = {
+            value: name
+            for value, name in leading.items()
+            if name.is_strong or (has_terms and plain_name(value) in STRONG_BESIDE_TERM)
+        }
+        following = {value: name for value, name in known.items() if name.meaning is Meaning.FOLLOWER}
+        if leading:
+            options.append((Events(column, (strong or leading) | following), bool(strong)))
+    return max(options, key=lambda option: option[1], default=(None, False))
+
+
+def _leader_columns(survey: Survey, events: Events | None) -> list[Column]:
+    if events is None:
+        return []
+    rows = events.rows(Meaning.LEADER)
+    return [column for column in survey.candidates("leader") if column.names_at(rows) and column.is_scalar_at(rows)][:1]
+
+
+def rules_of_reports(topic: Topic, nodes: list[Column]) -> list[str]:
+    """Return the rules for a record such as `leader_elected leader=n3`, which is about n3 whoever logs it.
+
+    A report without a term may be late, so only the leader's own record counts, unless no record names its writer.
+    """
+    if topic.events is None or not topic.sources["leader"]:
+        return []
+    column = topic.events.column
+    (leader,) = topic.sources["leader"]
+    names = "|".join(expression_of(column, value) for value in topic.events.spellings(Meaning.LEADER))
+    source = f'{column.source} + "{_BETWEEN}" + {leader.source}'
+    between = re.escape(_BETWEEN).replace("\\", "")
+    reports = [row for row in topic.events.rows(Meaning.LEADER) if row in leader.values]
+    writer = next((node for node in nodes if node.covers(reports)), None)
+    if topic.sources["term"] or writer is None:
+        return [f"node = {source}", rf"  /^(?:{names}){between}(.+)$/ -> \1", "  * -> null"]
+    by_another = rf"/^(?:{names}){between}(.+){between}(?!\1$)/"
+    return [f'role = {source} + "{_BETWEEN}" + {writer.source}', f"  {by_another} -> follower", "  * -> null"]

@@ -1,0 +1,183 @@
+"""Recognizes the acquires and releases of locks and critical sections."""
+
+from dscheck.traces.logs.meaning.vocabulary import (
+    FAILURES,
+    SHARED_MODES,
+    STRONG_BESIDE_LOCK,
+    Form,
+    Meaning,
+    Name,
+    plain_name,
+    words_in,
+)
+from dscheck.traces.logs.plain.survey import Column, Events, Survey
+from dscheck.traces.logs.plain.times import is_time
+from dscheck.traces.logs.plain.topic import LOCKS, Topic, copied, meanings, origin, spelled, translated
+
+SECTION = "the critical section"  # the name of the lock that `enter_cs` acquires
+_ONLY_LOCK = "the lock"
+_TOPIC_KEYS = frozenset({"lock", "mutex", "cs", "critical"})
+_ACQUIRES_BY_RANK = (Form.DONE, Form.GRANTED, Form.COMMAND)
+
+
+def recognize_locks(survey: Survey) -> Topic | None:
+    """Return the reading of the locks of an input, if it has any."""
+    native = next((column for column in survey.columns.values() if column.key.lower() == "hold"), None)
+    options = [_counting_names(survey, events) for events in survey.events_of(Meaning.ACQUIRE, Meaning.RELEASE)]
+    options = [(events, is_strong) for events, is_strong in options if events.spellings(Meaning.ACQUIRE)]
+    if not options:
+        return None if native else _from_intervals(survey)
+    events, is_strong = max(options, key=lambda option: option[1])
+    if native is not None:  # The lines that have both a name and `hold` show that the others are not meant as events.
+        return None
+    rows = events.rows()
+    outcomes = _outcome_columns(survey, events, rows)
+    rows = [row for row in rows if not has_failed(outcomes, row)]
+    named = _lock_columns(survey, events, rows)
+    modes = [column for column in survey.candidates("mode") if _shared_values(column)]
+    rules = [
+        *translated(
+            "hold", events.column, {value: name.meaning is Meaning.ACQUIRE for value, name in events.names.items()}
+        ),
+        *translated("lock", events.column, _default_names(events)),
+        *copied("lock", named),
+        *translated(
+            "other.shared", events.column, {value: True for value in events.names if "read" in words_in(value)}
+        ),
+    ]
+    for column in modes:
+        rules += translated("other.shared", column, dict.fromkeys(_shared_values(column), True))
+    for column in outcomes:
+        rules += translated("keep", column, dict.fromkeys(_failures(column, events.rows()), False))
+    phrases = [
+        *meanings((events.spellings(Meaning.ACQUIRE), "acquires"), (events.spellings(Meaning.RELEASE), "releases")),
+        *origin("lock", named),
+        *origin("success", outcomes),
+        *origin("shared holds", modes),
+    ]
+    sources = {"lock": named, "success": outcomes, "mode": modes}
+    acquires = frozenset(events.rows(Meaning.ACQUIRE)).intersection(rows)
+    is_weak = not (is_strong or LOCKS in survey.stated.checks)
+    return Topic(LOCKS, rules, phrases, rows, events, sources, acquires, is_weak=is_weak)
+
+
+def _counting_names(survey: Survey, events: Events) -> tuple[Events, bool]:
+    """Choose among the names of one column, and say whether the acquires are strong."""
+    keyed = [column for column in survey.candidates("lock") if _TOPIC_KEYS.intersection(words_in(column.key))]
+    is_beside_lock = "lock" in survey.stated.fields or any(column.names_at(events.rows()) for column in keyed)
+
+    def is_strong(value: str, name: Name) -> bool:
+        return name.is_strong or (is_beside_lock and plain_name(value) in STRONG_BESIDE_LOCK)
+
+    def best(meaning: Meaning) -> dict[str, Name]:
+        """Return the strong names with a meaning, or else the weak ones. A stated word adds to either."""
+        names = {value: name for value, name in events.names.items() if name.meaning is meaning}
+        stated = {value: name for value, name in names.items() if survey.is_stated_word(value)}
+        known = {value: name for value, name in names.items() if value not in stated}
+        strong = {value: name for value, name in known.items() if is_strong(value, name)}
+        if meaning is Meaning.RELEASE:
+            return (strong or known) | stated
+        if stated and not strong:
+            return stated
+        chosen = strong or known
+        # `acquire` is only an attempt if `acquired` occurs too.
+        forms = {name.form for name in known.values() if name.form in _ACQUIRES_BY_RANK and name in chosen.values()}
+        form = min(forms, key=_ACQUIRES_BY_RANK.index, default=None)
+        return {value: name for value, name in chosen.items() if name.form in (Form.SECTION, form)} | stated
+
+    acquires = best(Meaning.ACQUIRE)
+    chosen = Events(events.column, acquires | best(Meaning.RELEASE))
+    return chosen, any(is_strong(value, name) for value, name in acquires.items())
+
+
+def _default_names(events: Events) -> dict[str, str]:
+    """Name the lock of the events that have no key for it. A lock around a critical section is a second lock."""
+    forms = {name.form is Form.SECTION for name in events.names.values() if name.meaning is Meaning.ACQUIRE}
+    return {
+        value: SECTION if name.form is Form.SECTION else _ONLY_LOCK
+        for value, name in events.names.items()
+        if name.meaning is Meaning.ACQUIRE or len(forms) > 1
+    }
+
+
+def _lock_columns(survey: Survey, events: Events, rows: list[int]) -> list[Column]:
+    """Return the column that names the lock, if there is one."""
+    acquires = sorted(set(events.rows(Meaning.ACQUIRE)).intersection(rows))
+    for column in survey.candidates("lock"):
+        names = column.names_at(acquires)
+        if "lock" in survey.stated.fields:
+            return [column]
+        # `lock_id` may be a token that is new for each hold.
+        is_token = column.key.lower().endswith("id") and len(names) == len(acquires) > 1
+        if names and column.is_scalar_at(rows) and not is_token:
+            return [column]
+    return []
+
+
+def _outcome_columns(survey: Survey, events: Events, rows: list[int]) -> list[Column]:
+    columns = (column for column in survey.candidates("success") if column is not events.column)
+    marked = (_with_ignored_as_failed(survey, column) for column in columns)
+    return [column for column in marked if _failures(column, rows)]
+
+
+def _with_ignored_as_failed(survey: Survey, column: Column) -> Column:
+    """Mark the statuses to which the user has given the meaning `ignore`."""
+    ignored = {value for value in column.names_at(column.values) if survey.is_ignored(value)}
+    values = {row: _Failed(value) if str(value) in ignored else value for row, value in column.values.items()}
+    return Column(column.source, values) if ignored else column
+
+
+class _Failed(str):
+    """A status that is a failure by the user's word."""
+
+    __slots__ = ()
+
+
+def _failures(column: Column, rows: list[int]) -> list[str]:
+    return sorted({spelled(column.values[row]) for row in rows if is_failure(column, row)})
+
+
+def is_failure(column: Column, row: int) -> bool:
+    """Return whether a column says that the attempt in a record has failed. Under `status`, 0 may well be a success."""
+    value = column.values.get(row)
+    if type(value) is int and plain_name(column.key) in ("status", "result", "outcome"):
+        return False
+    return isinstance(value, _Failed) or (value is not None and plain_name(str(value)) in FAILURES)
+
+
+def has_failed(outcomes: list[Column], row: int) -> bool:
+    """Return whether any of the columns says that the attempt in a record has failed."""
+    return any(is_failure(column, row) for column in outcomes)
+
+
+def _shared_values(column: Column) -> list[str]:
+    return sorted(value for value in column.names_at(column.values) if plain_name(value) in SHARED_MODES)
+
+
+def _from_intervals(survey: Survey) -> Topic | None:
+    """Recognize rows that each have the times of an entry and of its exit."""
+    for first, second in (("enter", "exit"), ("start", "end")):
+        starts = [column for column in survey.candidates(first) if is_time(column)]
+        ends = [column for column in survey.candidates(second) if is_time(column)]
+        if starts and ends:
+            break
+    else:
+        return None
+    rows = list(starts[0].values)
+    named = [column for column in survey.candidates("lock") if column.covers(rows) and column.is_scalar_at(rows)][:1]
+    states_topic = any(_TOPIC_KEYS.intersection(words_in(column.key)) for column in (starts[0], *named))
+    is_strong = (first == "enter" and states_topic) or first in survey.stated.fields
+    if first == "start" and LOCKS not in survey.stated.checks:
+        return None  # Any table of jobs or operations has these.
+    rules = [
+        f"call = {starts[0].source}",
+        f"return = {ends[0].source}",
+        'f = "hold"',
+        "invoke.hold = true",
+        "ok.hold = false",
+        *(copied("lock", named) or [f'lock = "{SECTION}"']),
+    ]
+    phrases = [f"each row holds from `{starts[0].source}` to `{ends[0].source}`", *origin("lock", named)]
+    sources = {"lock": named, "enter": starts[:1], "exit": ends[:1]}
+    is_weak = not (is_strong or LOCKS in survey.stated.checks)
+    return Topic(LOCKS, rules, phrases, rows, None, sources, frozenset(rows), is_weak=is_weak)

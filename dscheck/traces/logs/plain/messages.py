@@ -1,0 +1,145 @@
+"""Recognizes sends and receives, their peers, and what a receive shares with its send.
+
+The more is known of a message, the tighter is the bound on the clock of its receiver. So a key outside the vocabulary
+counts too if its values leave no doubt: they are the other nodes, or they tell the sends apart.
+"""
+
+import re
+from collections import Counter
+from typing import NamedTuple
+
+from dscheck.traces.logs.meaning.vocabulary import KEYS, Form, Meaning, rank_of_key
+from dscheck.traces.logs.plain.survey import Column, Events, Survey
+from dscheck.traces.logs.plain.topic import meanings, origin, translated
+
+# A peer in a text, such as `sent to P3` or `received from node 2`, but not the first of `to P2, P3`.
+_PEER_IN_TEXT = r"\b{} (?:(?i:node|process|proc|peer|vm|machine|server|rank) ?(?=\d))?([\w-]+)(?![\w,-]| and | \d)"
+_ONLY_NAMES = (r"  /^[\w.:-]+$/ -> =", "  * -> null")  # A list of receivers is no peer, so it counts for everyone.
+_SIDES = ((Meaning.SEND, "to"), (Meaning.RECV, "from"))
+
+
+class MessageReading(NamedTuple):
+    """The rules and phrases for the messages of an input, and the columns of `peer` and `msg`."""
+
+    rules: list[str]
+    phrases: list[str]
+    sources: dict[str, list[Column]]
+
+
+def recognize_messages(survey: Survey) -> Events | None:
+    """Return the names of the sends and receives. The best column is the first that has both."""
+    options = survey.events_of(Meaning.SEND, Meaning.RECV)
+    complete = (events for events in options if events.spellings(Meaning.SEND) and events.spellings(Meaning.RECV))
+    return next(complete, options[0] if options else None)
+
+
+def at_merges(messages: Events, *, has_vectors: bool) -> Events:
+    """Keep one name for the arrival of a message, if both `receive` and `deliver` are logged.
+
+    Causal broadcast merges a vector only when it delivers, whereas a Lamport clock is updated on receipt.
+    """
+    forms = {name.form for name in messages.names.values() if name.meaning is Meaning.RECV}
+    if len(forms) < 2:
+        return messages
+    omitted = (Meaning.RECV, Form.DONE if has_vectors else Form.DELIVERY)
+    kept = {value: name for value, name in messages.names.items() if (name.meaning, name.form) != omitted}
+    return Events(messages.column, kept)
+
+
+def read_messages(survey: Survey, messages: Events, nodes: dict[int, str], clocks: list[Column]) -> MessageReading:
+    """Return the reading of the messages.
+
+    Args:
+        nodes: the node of each record that has one.
+        clocks: the columns of the Lamport clock, which the stamp of a received message may repeat.
+    """
+    kinds = translated("kind", messages.column, {value: name.meaning.value for value, name in messages.names.items()})
+    names = meanings((messages.spellings(Meaning.SEND), "sends"), (messages.spellings(Meaning.RECV), "receives"))
+    peers = _peers(survey, messages, nodes)
+    ids = _ids(survey, messages, clocks, peers.sources["peer"])
+    return MessageReading(
+        kinds + peers.rules + ids.rules, names + peers.phrases + ids.phrases, peers.sources | ids.sources
+    )
+
+
+def _peers(survey: Survey, messages: Events, nodes: dict[int, str]) -> MessageReading:
+    rules: list[str] = []
+    found: dict[str, Column] = {}
+    for meaning, side in _SIDES:
+        rows = messages.rows(meaning)
+        pattern = _PEER_IN_TEXT.format(side)
+        texts = (
+            one for one in survey.candidates("text") if any(re.search(pattern, text) for text in one.names_at(rows))
+        )
+        if column := _peer_key(survey, side, rows, nodes) or _key_of_other_nodes(survey, messages, nodes):
+            rules += [f"{meaning}.peer = {column.source}", *(() if column.is_scalar_at(rows) else _ONLY_NAMES)]
+        elif "peer" not in survey.stated.fields and (column := next(texts, None)):
+            rules += [f"{meaning}.peer = {column.source}", rf"  /{pattern}/ -> \1", "  * -> null"]
+        if column is not None:
+            found[column.source] = column
+    return MessageReading(rules, origin("peer", found.values()), {"peer": list(found.values())})
+
+
+def _peer_key(survey: Survey, side: str, rows: list[int], nodes: dict[int, str]) -> Column | None:
+    columns = survey.candidates("peer" if "peer" in survey.stated.fields else side)
+    if columns and all(str(columns[0].values.get(row)) == nodes.get(row) for row in rows):  # It is the acting node.
+        columns = survey.candidates("to" if side == "from" else "from")
+    return next((column for column in columns if column.names_at(rows)), None)
+
+
+def _unknown_keys(survey: Survey) -> list[Column]:
+    columns = (survey.columns[key] for key in survey.keys if key not in survey.stated.fields.values())
+    return [column for column in columns if all(rank_of_key(column.key, field) is None for field in KEYS)]
+
+
+def _key_of_other_nodes(survey: Survey, messages: Events, nodes: dict[int, str]) -> Column | None:
+    """Find a key such as `other_machine`, under which every receive names a node that has sent to it often enough."""
+    sends, receives = messages.rows(Meaning.SEND), messages.rows(Meaning.RECV)
+    for column in _unknown_keys(survey) if receives and "peer" not in survey.stated.fields else ():
+        sent = Counter((nodes.get(row), str(column.values.get(row))) for row in sends)
+        received = Counter((str(column.values.get(row)), nodes.get(row)) for row in receives)
+        if received <= sent and all(sender != receiver for sender, receiver in sent):
+            return column
+    return None
+
+
+def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Column]) -> MessageReading:
+    """Find what a receive shares with its send: an id, the stamp of the message, or just a name such as `ELECTION`."""
+    sends, receives = messages.rows(Meaning.SEND), messages.rows(Meaning.RECV)
+    nouns = {value: name.noun for value, name in messages.names.items() if name.noun}
+    logged = messages.column.values
+    by_noun = Column("", {row: nouns[logged[row]] for row in messages.rows() if logged[row] in nouns})
+    options = [(column, column) for column in survey.candidates("msg") if column is not messages.column]
+    if "msg" not in survey.stated.fields:
+        options += [(clock, stamp) for clock in clocks[:1] for stamp in survey.candidates("stamp")]
+        options.append((by_noun, by_noun))
+        unknown = (column for column in _unknown_keys(survey) if column not in peers)
+        options += [(column, column) for column in unknown if _tells_sends_apart(column, sends, receives)]
+
+    def selectivity(option: tuple[Column, Column]) -> int:
+        """Count the names that tell the sends apart, provided that most receives have one of them."""
+        sent, received = option
+        if not (sent.is_scalar_at(sends) and received.is_scalar_at(receives) and sent.covers(sends)):
+            return 0
+        names = sent.names_at(sends)
+        matches = sum(str(received.values.get(row)) in names for row in receives)
+        return len(names) if matches * 2 > len(receives) else 0
+
+    best = max(options, key=selectivity, default=None)
+    if best is None or not (selectivity(best) or "msg" in survey.stated.fields):
+        return MessageReading([], [], {})
+    sent, received = best
+    if sent is by_noun:
+        return MessageReading(translated("msg", messages.column, nouns), [], {})
+    rules = [f"send.msg = {sent.source}", f"recv.msg = {received.source}"]
+    return MessageReading(rules, origin("message", [received]), {"msg": [received]})
+
+
+def _tells_sends_apart(column: Column, sends: list[int], receives: list[int]) -> bool:
+    """Return whether each send has a string of its own, and each receive one of those. A number may be a counter."""
+    are_strings = all(isinstance(column.values.get(row), str) for row in (*sends, *receives))
+    return (
+        are_strings
+        and len(column.names_at(sends)) == len(sends)
+        and column.names_at(receives) <= column.names_at(sends)
+    )

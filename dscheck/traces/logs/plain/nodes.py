@@ -1,0 +1,125 @@
+"""Recognizes the key that names the node of each record."""
+
+from typing import NamedTuple
+
+from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name
+from dscheck.traces.logs.plain.clocks import vector_of
+from dscheck.traces.logs.plain.survey import Column, Events, Survey
+from dscheck.traces.logs.plain.topic import copied, origin
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST
+
+
+class Nodes(NamedTuple):
+    """The reading of the nodes.
+
+    Attributes:
+        names: the node of each record that has one.
+        columns: all columns that the rules read.
+    """
+
+    rules: list[str]
+    phrases: list[str]
+    names: dict[int, str]
+    columns: list[Column]
+
+
+def recognize_nodes(survey: Survey, rows: list[int], messages: Events | None, holds: Events | None) -> Nodes:
+    """Find the nodes. Some of the `rows`, which are the events, may remain without one.
+
+    Args:
+        holds: the acquires and releases, if the input has no other topic. A holder may then be a thread of a node.
+    """
+    columns = _candidates(survey, rows)
+    covering = [column for column in columns if column.covers(rows)]
+    varying = [column for column in covering if len(column.names_at(column.values)) > 1]
+    if varying or "node" in survey.stated.fields:
+        best = (varying or columns)[0]
+        return _of_parts([best, *(_splitting(best, varying, holds) if holds else ())])
+    if messages is not None and not covering and (by_direction := _by_direction(survey, messages, columns)):
+        return by_direction
+    if covering:
+        return _of_parts(covering[:1])
+    names = {row: str(value) for column in reversed(columns) for row, value in column.values.items()}
+    return Nodes(copied("node", columns), origin("node", columns), names, columns)
+
+
+def _candidates(survey: Survey, rows: list[int]) -> list[Column]:
+    """Return the columns that may name the node, best first."""
+    if "node" in survey.stated.fields:
+        return survey.candidates("node")
+    keyed = [column for column in survey.candidates("node") if column.is_scalar_at(rows) and column.names_at(rows)]
+    of_writers = [survey.columns[key] for key in (CONTAINER, HOST) if key in survey.columns]
+    if len(survey.columns[FILE].names_at(rows)) > 1:
+        of_writers.append(survey.columns[FILE])
+    # `peer` may be the other end of a message, and `id` may number the records. They count only if nothing else does.
+    unclear = [column for column in keyed if plain_name(column.key) in ("peer", "peerid", "id")]
+    clear = [column for column in (*keyed, *of_writers) if column not in unclear]
+    return clear or [column for column in unclear if _may_be_only_name(survey, column)]
+
+
+def _may_be_only_name(survey: Survey, column: Column) -> bool:
+    has_directions = any(other is not column for side in ("to", "from") for other in survey.candidates(side))
+    repeats = len(column.names_at(column.values)) * 2 <= len(column.values)
+    return column.covers(range(len(survey.records))) and repeats and not has_directions
+
+
+def _splitting(node: Column, others: list[Column], holds: Events) -> list[Column]:
+    """Return the columns that tell apart several holders within a node, such as its threads."""
+    acquires, releases = holds.rows(Meaning.ACQUIRE), holds.rows(Meaning.RELEASE)
+    parts = [node]
+
+    def holders(columns: list[Column], rows: list[int]) -> set[tuple[str, ...]]:
+        return {tuple(str(column.values.get(row)) for column in columns) for row in rows}
+
+    def strays(columns: list[Column]) -> int:
+        return len(holders(columns, releases) - holders(columns, acquires))
+
+    for column in others:
+        finer = [*parts, column]
+        # A lock that one thread acquires and another releases belongs to their process.
+        if len(holders(finer, acquires)) > len(holders(parts, acquires)) and strays(finer) <= strays(parts):
+            parts = finer
+    return parts[1:]
+
+
+def _of_parts(parts: list[Column]) -> Nodes:
+    first = parts[0]
+    rules = [f"node = {first.source}"]
+    names = {row: str(value) for row, value in first.values.items()}
+    if len(parts) == 1:
+        return Nodes(rules, origin("node", parts), names, parts)
+    rules.append("node = " + ' + "/" + '.join(column.source for column in parts))
+    whole = [row for row in names if all(row in column.values for column in parts)]
+    names |= {row: "/".join(str(column.values[row]) for column in parts) for row in whole}
+    return Nodes(rules, [origin("node", parts)[0].replace(" or ", " and ")], names, parts)
+
+
+def _by_direction(survey: Survey, messages: Events, columns: list[Column]) -> Nodes | None:
+    """Read `from` as the node of a send, and `to` as that of a receive."""
+    receives = messages.rows(Meaning.RECV)
+    sender = next((one for one in survey.candidates("from") if one.covers(messages.rows(Meaning.SEND))), None)
+    receiver = next((one for one in survey.candidates("to") if one.covers(receives)), None)
+    if sender is None or receiver is None or sender is receiver:
+        return None
+    names = {row: str(value) for column in (sender, *reversed(columns)) for row, value in column.values.items()}
+    rules = copied("node", [*columns, sender])
+    at_receiver = names | {row: str(receiver.values[row]) for row in receives}
+    # Some programs write the acting node as `from`, even when it receives. Their clocks show that.
+    if sender.covers(receives) and _falls(survey, names) < _falls(survey, at_receiver):
+        return Nodes(rules, origin("node", [sender]), names, [*columns, sender])
+    phrase = f"node from `{sender.source}`, or from `{receiver.source}` at a receive"
+    return Nodes([*rules, f"recv.node = {receiver.source}"], [phrase], at_receiver, [*columns, sender, receiver])
+
+
+def _falls(survey: Survey, nodes: dict[int, str]) -> int:
+    """Count how often a clock would go back if the records had these nodes."""
+    falls = 0
+    for column in (column for field in ("vc", "lc", "clock") for column in survey.candidates(field)):
+        last: dict[str, dict[object, int]] = {}
+        for row in sorted(column.values.keys() & nodes.keys()):
+            value = column.values[row]
+            vector = [value] if type(value) is int else vector_of(value) or []
+            entries: dict[object, int] = dict(enumerate(vector)) if isinstance(vector, list) else {**vector}
+            falls += any(entries.get(name, 0) < count for name, count in last.get(nodes[row], {}).items())
+            last[nodes[row]] = entries
+    return falls

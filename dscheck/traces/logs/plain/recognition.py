@@ -1,0 +1,207 @@
+"""Joins the readings of the topics, the nodes and the times into one mapping file."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from dscheck.base.record import record
+from dscheck.base.wording import counted
+from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, NODE_KEYS
+from dscheck.traces.logs.meaning.vocabulary import name_of, rank_of_key, unit_of_key
+from dscheck.traces.logs.plain.clocks import recognize_clocks
+from dscheck.traces.logs.plain.leaders import recognize_leaders, rules_of_reports
+from dscheck.traces.logs.plain.locks import recognize_locks
+from dscheck.traces.logs.plain.messages import recognize_messages
+from dscheck.traces.logs.plain.nodes import Nodes, recognize_nodes
+from dscheck.traces.logs.plain.records import Record
+from dscheck.traces.logs.plain.survey import Column, Stated, Survey
+from dscheck.traces.logs.plain.times import are_interleaved, counts_ticks, never_falls, time_column
+from dscheck.traces.logs.plain.topic import LEADERS, Topic, origin, translated
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE
+from dscheck.traces.logs.syntax.writer_labels import normalized
+
+
+@record
+class Recognition:
+    """The reading of an input.
+
+    Attributes:
+        container: `log`, `json` or `csv`.
+        topics: those that are read.
+        suggested: those that rest on weak names, and would be read if their check were named.
+        time: the column of the times, if there is one.
+    """
+
+    survey: Survey
+    container: str
+    topics: tuple[Topic, ...]
+    suggested: tuple[Topic, ...]
+    nodes: Nodes
+    time: Column | None
+
+    def topic(self, check: str) -> Topic | None:
+        """Return the topic of a check, if it is read."""
+        return next((topic for topic in self.topics if topic.check == check), None)
+
+    @cached_property
+    def without_node(self) -> list[int]:
+        """The records that are events, but have no node."""
+        reported = {row for topic in self.topics for column in topic.sources.get("leader", ()) for row in column.values}
+        rows = {row for topic in self.topics for row in topic.rows}
+        return sorted(rows - self.nodes.names.keys() - reported)
+
+    @cached_property
+    def has_lines_in_order(self) -> bool:
+        """Whether the lines are taken to be in real-time order: they are in one list, and not grouped by node."""
+        lists = (self.survey.columns.get(key) for key in (FILE, CONTAINER if self.container == "json" else FILE))
+        if any(len(set(column.values.values())) > 1 for column in lists if column):
+            return False
+        names = self.nodes.names
+        is_of_observer = not names  # All its records are reports such as `leader_elected leader=n3`.
+        return is_of_observer or are_interleaved([names[row] for row in sorted(names)])
+
+    @property
+    def is_ordered_by_lines(self) -> bool:
+        """Whether the order of the lines decides, since there are no times, or only ticks that agree with it."""
+        has_intervals = any("enter" in topic.sources for topic in self.topics)
+        agrees = self.time is None or (counts_ticks(self.time) and never_falls(self.time))
+        return self.has_lines_in_order and agrees and not has_intervals
+
+    @property
+    def has_two_orders(self) -> bool:
+        """Whether small integers, which may be Lamport clocks, contradict the order of the lines."""
+        is_guessed = self.time is not None and "ts" not in self.survey.stated.fields and counts_ticks(self.time)
+        return is_guessed and self.has_lines_in_order and not self.is_ordered_by_lines
+
+    def without_times(self) -> "Recognition":
+        """Return the reading in which only the lines order the events."""
+        return replace(self, time=None)
+
+    @cached_property
+    def names(self) -> Column | None:
+        """The column that names the events."""
+        of_topics = [topic.events for topic in (*self.topics, *self.suggested) if topic.events]
+        return next((events.column for events in (*of_topics, *self.survey.event_columns)), None)
+
+    @cached_property
+    def unread(self) -> dict[int, str]:
+        """The name of each record that no topic reads, except those that the user has said to ignore."""
+        read = {row for topic in self.topics for row in (topic.events.rows() if topic.events else ())}
+        read.update(row for topic in self.topics if topic.check == LEADERS for row in topic.rows)
+        columns = [*filter(None, [self.names]), *(events.column for events in self.survey.event_columns)]
+        names = {
+            row: value for column in columns[::-1] for row, value in column.values.items() if isinstance(value, str)
+        }
+        # A role outside the vocabulary, such as `crashed`, says more than the `state_change` beside it.
+        for column in (column for topic in self.topics for column in topic.sources.get("role", ())):
+            names |= {row: value for row, value in column.values.items() if isinstance(value, str)}
+        return {row: names[row] for row in sorted(names.keys() - read) if not self.survey.is_ignored(names[row])}
+
+    @cached_property
+    def unread_names(self) -> list[str]:
+        """The distinct names of `unread`."""
+        return list(dict.fromkeys(self.unread.values()))
+
+    @property
+    def has_ticks(self) -> bool:
+        """Whether the times are small integers."""
+        return self.time is not None and counts_ticks(self.time)
+
+    @property
+    def has_own_node_key(self) -> bool:
+        """Whether one key names the node of every record, and it is none that the readers know."""
+        columns = self.nodes.columns
+        is_known = any(normalized(column.key) in (*NODE_KEYS, *HOST_KEYS) or column.key[0] == "@" for column in columns)
+        return len(columns) == 1 and not is_known and len(set(self.nodes.names.values())) > 1
+
+    def likely_node_key(self) -> str | None:
+        """Return the unread key that most resembles a node: all events have it, and it has few values."""
+        rows = [row for topic in self.topics for row in topic.rows] or range(len(self.survey.records))
+        read = [
+            self.names,
+            self.time,
+            *(one for topic in self.topics for some in topic.sources.values() for one in some),
+        ]
+        columns = (self.survey.columns[key] for key in self.survey.keys)
+        usable = [one for one in columns if one not in read and one.covers(rows) and one.is_scalar_at(rows)]
+        varying = [column for column in usable if len(column.names_at(rows)) > 1 and column.key != "level"]
+        return min(varying, key=lambda column: len(column.names_at(rows))).source if varying else None
+
+    def likely_event_key(self) -> str | None:
+        """Return a key outside the vocabulary that has at least two names of it, if no topic is read."""
+        columns = (self.survey.columns[key] for key in self.survey.keys if not self.topics)
+        unknown = (column for column in columns if rank_of_key(column.key, "event") is None)
+        known_names = {one.source: sum(map(bool, map(name_of, one.names_at(one.values)))) for one in unknown}
+        return next((key for key, count in known_names.items() if count > 1), None)
+
+    @property
+    def reading(self) -> str:
+        """The `read` line of a report."""
+        phrases = [*self.nodes.phrases, *(phrase for topic in self.topics for phrase in topic.phrases)]
+        phrases += origin("time", filter(None, [self.time]))
+        if self.unread_names and any(topic.events for topic in self.topics):
+            phrases.append(f"{counted(len(self.unread_names), 'other kind')} of event")
+        return "; ".join(phrases)
+
+    @property
+    def mapping(self) -> str:
+        """The text of the mapping file."""
+        lines = [f"format = {self.container}", "header.loose = true"]
+        if self.is_ordered_by_lines:
+            lines.append("header.order = total")
+        lines += self.nodes.rules
+        if self.time is not None:
+            lines.append(f"ts = {self.time.source}")
+            if unit := unit_of_key(self.time.key):
+                lines.append(f"time_unit = {unit}")
+        if (
+            self.names is not None
+            and rank_of_key(self.names.key, "text") is None
+            and not self.names.source.startswith("@")
+        ):
+            lines += [f"action = {self.names.source}", "  /^[A-Za-z].*/ -> =", "  * -> null"]
+        # A record without a node is skipped, unless it is an event: the reader then reports it.
+        lines += [f"keep = {column.source}" for column in self.nodes.columns]
+        for topic in self.topics:
+            if topic.events is not None:
+                lines += translated("keep", topic.events.column, dict.fromkeys(topic.events.names, True))
+        for topic in self.topics:
+            lines += topic.rules
+            if topic.check == LEADERS:
+                lines += rules_of_reports(topic, self.nodes.columns)
+        return "".join(f"{line}\n" for line in lines)
+
+
+def recognize(records: Sequence[Record], container: str, stated: Stated) -> Recognition:
+    """Recognize the topics of some records.
+
+    Raises:
+        TraceError: no record has a value for one of the stated fields.
+    """
+    survey = Survey(records, stated)
+    messages = recognize_messages(survey)
+    locks = recognize_locks(survey)
+    found = [topic for topic in (locks, recognize_leaders(survey, container)) if topic]
+    read = [topic for topic in found if not topic.is_weak] or found
+    reported = {row for topic in read for column in topic.sources.get("leader", ()) for row in column.values}
+    rows = sorted({row for topic in read for row in topic.rows} - reported)
+    # The clocks need the nodes, to see how they tick. So the nodes are first those of the messages.
+    clocked = [row for field in ("lc", "vc") for column in survey.candidates(field) for row in column.values]
+    of_clocks = sorted({*rows, *(messages.rows() if messages else clocked)})
+    every = list(range(len(records)))
+    nodes = recognize_nodes(survey, of_clocks or sorted(reported) or every, messages, None)
+    clocks = recognize_clocks(survey, messages, nodes.names)
+    if clocks is None or (clocks.is_weak and read):
+        is_only_locks = locks is not None and read == [locks]
+        nodes = recognize_nodes(
+            survey, rows or sorted(reported) or every, None, locks.events if locks and is_only_locks else None
+        )
+    found += filter(None, [clocks])
+    topics = tuple(topic for topic in found if not topic.is_weak)
+    timed = sorted({row for topic in topics for row in topic.rows if topic is not clocks or len(topics) == 1})
+    own_clocks = (
+        [column for column in clocks.sources["lc"] if column not in clocks.sources["guessed lc"]] if clocks else []
+    )
+    has_intervals = any("enter" in topic.sources for topic in topics)
+    time = None if has_intervals else time_column(survey, timed, own_clocks)
+    return Recognition(survey, container, topics, tuple(topic for topic in found if topic.is_weak), nodes, time)

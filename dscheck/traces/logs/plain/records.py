@@ -1,0 +1,174 @@
+"""Reads the records of a file that may be a plain trace, without interpreting them."""
+
+import json
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Place
+from dscheck.traces.logs.meaning.detection.system_logs import recognized_mappings
+from dscheck.traces.logs.meaning.entries import KEY
+from dscheck.traces.logs.meaning.vocabulary import NESTED_OBJECTS
+from dscheck.traces.logs.readers import choose, csv_table
+from dscheck.traces.logs.readers.json_lines import HEADER_LINE
+from dscheck.traces.logs.readers.log_formats import entry_reader
+from dscheck.traces.logs.syntax.fields import typed
+from dscheck.traces.logs.syntax.files.file_names import node_of_file
+from dscheck.traces.logs.syntax.files.sources import LineBlock, Source, open_source
+from dscheck.traces.logs.syntax.json_documents import is_document
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
+from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, TEXT, LogRecord, parse_line
+from dscheck.traces.logs.syntax.service_logs.run_logs import is_run_log
+from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
+
+SAMPLE = 1000  # records of each file that are all read. Of the others, only those of a new shape are.
+_MAX_DEPTH = 2
+_MAX_SHAPES = 20_000
+_NUMBERS = lazy_pattern(rb"[0-9][\w.:-]*+")  # what follows a digit within a number, a date or an id
+_BARE_KEY = lazy_pattern(r"@?[A-Za-z_][\w-]*")
+_CONTAINERS = {"native": "log", "log": "log", "ndjson": "log", "json": "json", "csv": "csv"}
+_LOGGER_LOCATION = lazy_pattern(r"\A\S+\.\w+:\d+\s+(?:[-|:]\s+)?")  # `locks.py:28 ` before the message
+
+
+class Record(NamedTuple):
+    """A record, with its values by their paths as a mapping file writes them. Null and empty values are omitted."""
+
+    place: Place
+    values: dict[str, Any]
+    logged: LogRecord
+
+
+def container_of(source: Source, form: str | None) -> str | None:
+    """Return `log`, `json` or `csv`; or None for a file whose format has a meaning of its own.
+
+    Args:
+        form: the format that the user has named, if any.
+    """
+    head = source.head
+    if HEADER_LINE.search(head) or is_run_log(head) or not head.strip():
+        return None
+    try:
+        chosen = choose(source, form)[0].name
+    except TraceError:
+        return "json" if form is None and is_document(head) else None
+    container = _CONTAINERS.get(chosen)
+    if container != "log":
+        return container
+    if is_document(head):
+        return "json"
+    if form is None and _is_table(head):
+        return "csv"
+    return None if recognized_mappings(head) else container
+
+
+def _is_table(head: str) -> bool:
+    """Return whether a file without the name of a table, such as a pipe, begins with the header of one."""
+    lines = head.split("\n")[:2]
+    return not any(mark in lines[0] for mark in "={") and csv_table.table_in(lines).of_named_events
+
+
+def records_of(file: str, container: str, files: tuple[str, ...], *, only_sample: bool) -> Iterator[Record]:
+    """Yield the records of a file. Damaged lines are skipped, since the reader that applies the mapping reports them.
+
+    Args:
+        files: all files of the command, on which `@file` depends.
+        only_sample: after the first `SAMPLE` records, omit those that differ from an earlier one only in numbers.
+
+    Raises:
+        TraceError: the file cannot be read.
+    """
+    source = open_source(file)
+    shapes = _Shapes(is_enabled=only_sample)
+    if container == "csv":
+        rows = csv_table.rows_of(source)
+        logged = ((line, row) for line, row in rows if shapes.is_new(",".join(row.values()).encode()))
+    else:
+        logged = _parsed_lines(source, container, shapes)
+    node = node_of_file(file, files)
+    for line, record in logged:
+        record[FILE] = node
+        yield Record(Place(str(file), line), _values(record), record)
+
+
+class _Shapes:
+    """Tells which texts differ from all earlier ones in more than their numbers."""
+
+    def __init__(self, *, is_enabled: bool) -> None:
+        self._is_enabled = is_enabled
+        self._count = 0
+        self._seen: set[bytes] = set()
+
+    def is_new(self, text: bytes) -> bool:
+        self._count += 1
+        if not self._is_enabled or self._count <= SAMPLE:
+            return True
+        return self._adds(_NUMBERS.sub(b"", text))
+
+    def _adds(self, shape: bytes) -> bool:
+        if shape in self._seen:
+            return False
+        if len(self._seen) < _MAX_SHAPES:
+            self._seen.add(shape)
+        return True
+
+    def new_lines(self, blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
+        """Select among lines as `is_new` does, but remove the numbers of a whole block at once."""
+        for block in blocks:
+            if not self._is_enabled or block.first_line <= SAMPLE:
+                start, block = block.split(SAMPLE if self._is_enabled else block.line_count)  # noqa: PLW2901
+                yield from start.lines()
+            shapes = _NUMBERS.sub(b"", block.data).split(b"\n")[:-1]
+            if not self._seen.issuperset(shapes):
+                yield from (line for line, shape in zip(block.lines(), shapes, strict=True) if self._adds(shape))
+
+
+def _parsed_lines(source: Source, container: str, shapes: _Shapes) -> Iterator[tuple[int, LogRecord]]:
+    reader = entry_reader(source, container, ReadOptions(), SkippedLines(source.name, permitted=True))
+    for number, envelope, text, _, is_exception in reader.lines(shapes.new_lines):
+        if is_exception or (container == "json" and not shapes.is_new(text.encode())):
+            continue
+        try:
+            record = parse_line(text)
+        except DamagedLine:
+            continue
+        record.update({key: value for key, value in envelope.items() if isinstance(value, str)})
+        yield number, record
+
+
+def _values(record: LogRecord) -> dict[str, Any]:
+    values = {}
+    for key, logged in record.items():
+        value = logged
+        if key == TEXT:
+            value = message_in(logged)
+        elif isinstance(logged, str) and record.is_untyped(key):
+            value = _typed(logged)
+        values |= _flattened(path_of(key), key, value, _MAX_DEPTH)
+    return {path: value for path, value in values.items() if value is not None and value != ""}
+
+
+def _flattened(path: str, key: str, value: Any, depth: int) -> dict[str, Any]:
+    """Return a value by its path, or the members of an object such as `data` by theirs."""
+    if not (depth and isinstance(value, dict) and key.lower() in NESTED_OBJECTS):
+        return {path: value}
+    members = (_flattened(f"{path}.{path_of(inner)}", inner, member, depth - 1) for inner, member in value.items())
+    return {inner: member for some in members for inner, member in some.items()}
+
+
+def _typed(text: str) -> Any:
+    if text.lower() in ("true", "false"):
+        return text.lower() == "true"
+    return None if text in ("null", "None") else typed("value", text)
+
+
+def message_in(text: str) -> str:
+    """Return the message of a line of text, without its pairs: `lock acquired` for `lock acquired worker=w1`."""
+    pair = KEY.search(text)
+    return _LOGGER_LOCATION.sub("", text[: pair.start()] if pair else text).strip(" \t|,:-")
+
+
+def path_of(key: str) -> str:
+    """Return the path of a key in a mapping file. One with spaces gets no quotes, which make a constant."""
+    return json.dumps(key, ensure_ascii=False) if "." in key and not _BARE_KEY.fullmatch(key.replace(".", "")) else key

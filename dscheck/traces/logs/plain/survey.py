@@ -1,0 +1,171 @@
+"""The keys and the event names of an input, as columns over a sample of its records."""
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from dscheck.base.record import record
+from dscheck.base.wording import hint, listed
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Place
+from dscheck.traces.logs.meaning.mapping.expressions import ABSENT, NULL, Dropped, MappingLine, Text, expression
+from dscheck.traces.logs.meaning.vocabulary import Meaning, Name, name_of, plain_name, rank_of_key
+from dscheck.traces.logs.plain.records import Record
+from dscheck.traces.logs.syntax.fields import typed
+from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
+
+MAX_LISTED = 30
+
+
+@record
+class Stated:
+    """What the user has said about the input.
+
+    Attributes:
+        fields: the source of some fields, as in a mapping file.
+        words: the meaning of some event names.
+        checks: the checks that were asked for, for whose topics weak names count too.
+    """
+
+    fields: Mapping[str, str]
+    words: Mapping[str, Meaning]
+    checks: Collection[str]
+
+
+class Column(NamedTuple):
+    """The values of a key, by the positions of the records that have it. `source` is its path in a mapping file."""
+
+    source: str
+    values: dict[int, Any]
+
+    @property
+    def key(self) -> str:
+        """The last key of the path; but `event` for `event.name`."""
+        outer, _, last = self.source.rpartition(".")
+        return outer if (outer, last) == ("event", "name") else last.strip('"')
+
+    def covers(self, rows: Iterable[int]) -> bool:
+        """Return whether each of these records has a value."""
+        return all(map(self.values.__contains__, rows))
+
+    def names_at(self, rows: Iterable[int]) -> set[str]:
+        """Return the distinct values of some records, as text."""
+        return {str(self.values[row]) for row in rows if row in self.values}
+
+    def is_scalar_at(self, rows: Iterable[int]) -> bool:
+        """Return whether these records have only strings and integers, as names are."""
+        return all(type(self.values.get(row, "")) in (str, int) for row in rows)
+
+
+class Events(NamedTuple):
+    """A column of event names, and the reading of those that count."""
+
+    column: Column
+    names: dict[str, Name]
+
+    def rows(self, *meanings: Meaning) -> list[int]:
+        """Return the records whose names have one of these meanings, or any meaning if none is given."""
+        chosen = {value for value, name in self.names.items() if name.meaning in meanings or not meanings}
+        return [row for row, value in self.column.values.items() if isinstance(value, str) and value in chosen]
+
+    def spellings(self, meaning: Meaning) -> list[str]:
+        """Return the names with one meaning, as they are logged."""
+        return [value for value, name in self.names.items() if name.meaning is meaning]
+
+
+class Survey:
+    """Arranges records as columns, and finds those that may hold a field.
+
+    Raises:
+        TraceError: no record has a value for one of the stated fields.
+    """
+
+    def __init__(self, records: Sequence[Record], stated: Stated) -> None:
+        self.records = records
+        self.stated = stated
+        self.columns: dict[str, Column] = {}
+        for row, one in enumerate(records):
+            for path, value in one.values.items():
+                column = self.columns.get(path) or self.columns.setdefault(path, Column(path, {}))
+                column.values[row] = value
+        self._words = {plain_name(word): meaning for word, meaning in stated.words.items()}
+        self._stated = {field: self._column_of(field, source) for field, source in stated.fields.items()}
+
+    @property
+    def keys(self) -> list[str]:
+        """The paths of all logged keys."""
+        return [path for path in self.columns if not path.startswith("@")]
+
+    def _column_of(self, field: str, source: str) -> Column:
+        if source in self.columns:
+            return self.columns[source]
+        place = Place(self.records[0].place.file, 0)
+        term = expression(source, place, MappingLine(0, f"{field} = {source}", ""), field)
+        values = {}
+        for row, one in enumerate(self.records):
+            value = term(one.logged, "")
+            if not (value is ABSENT or value is NULL or value is None or isinstance(value, Dropped)):
+                values[row] = typed("value", str(value)) if isinstance(value, Text) else value
+        if not values and source != "null":
+            keys = f"the keys are {listed(self.keys, MAX_LISTED)}"
+            remedy = "\n".join(filter(None, (hint(source, self.keys), keys)))
+            raise TraceError(place, f"no record has a value for `--field {field}={source}`", remedy)
+        return Column(source, values)
+
+    def candidates(self, field: str) -> list[Column]:
+        """Return the columns that may hold a field, best first. A stated source is the only one."""
+        if field in self._stated:
+            return [self._stated[field]] if self._stated[field].values else []
+        taken = set(self.stated.fields.values())
+        ranks = {path: rank_of_key(column.key, field) for path, column in self.columns.items() if path not in taken}
+        ranked = [(rank, "." in path, path) for path, rank in ranks.items() if rank is not None]
+        return [self.columns[path] for *_, path in sorted(ranked, key=lambda entry: entry[:2])]
+
+    def name_of(self, value: str) -> Name | None:
+        """Return the reading of an event name. A word of the user is strong."""
+        meaning = self._words.get(plain_name(value))
+        return name_of(value) if meaning is None else Name(meaning)
+
+    def is_stated_word(self, value: str) -> bool:
+        """Return whether the user has given this name its meaning."""
+        return plain_name(value) in self._words
+
+    def is_ignored(self, value: str) -> bool:
+        """Return whether the user has said that this name means nothing."""
+        return self._words.get(plain_name(value)) is Meaning.IGNORE
+
+    @cached_property
+    def event_columns(self) -> list[Events]:
+        """The columns that may name events, each with all its names in the vocabulary."""
+        columns = self.candidates("event")
+        if "event" not in self._stated:
+            if TEXT in self.columns:
+                columns.append(self.columns[TEXT])
+            # A stated word shows which key names the events, whatever that key is called.
+            known = {column.source for column in columns}
+            others = (column for path, column in self.columns.items() if path not in known and self._words)
+            columns += [column for column in others if any(map(self.is_stated_word, _strings(column)))]
+        of_strings = ((column, strings) for column in columns if (strings := _strings(column)))
+        return [
+            Events(column, {value: name for value in strings if (name := self.name_of(value))})
+            for column, strings in of_strings
+        ]
+
+    def events_of(self, *meanings: Meaning) -> list[Events]:
+        """Return the columns that have names with these meanings, each with only those names.
+
+        In `event=send type=RELEASE`, the second name is that of a message, so its column does not count.
+        """
+        is_of_messages = Meaning.SEND in meanings
+        found = []
+        for column, names in self.event_columns:
+            events = Events(column, {value: name for value, name in names.items() if name.meaning in meanings})
+            others = (other for other in self.event_columns if other.column is not column and not is_of_messages)
+            messages = {row for other in others for row in other.rows(Meaning.RECV)}
+            if events.names and messages.isdisjoint(events.rows()):
+                found.append(events)
+        return found
+
+
+def _strings(column: Column) -> list[str]:
+    return list(dict.fromkeys(value for value in column.values.values() if isinstance(value, str)))

@@ -1,0 +1,91 @@
+"""Combines two results for a log that has both dscheck's own fields and recognized events.
+
+The ordinary readers know much that a recognized mapping omits, such as histories. So their findings stay, and the
+recognized ones only add to them. What they accept stays accepted, unless the recognized events prove a violation.
+"""
+
+from dataclasses import replace
+
+from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.events.event import ENTRY
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, warned
+from dscheck.traces.logs.meaning.detection.log_fields import EVENT_FIELDS
+from dscheck.traces.logs.plain.recognition import Recognition
+from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, Topic
+from dscheck.traces.logs.readers.csv_table import fields_of
+from dscheck.traces.logs.syntax.fields import KINDS
+from dscheck.traces.verdict import TraceReport, TraceResult
+
+# The other fields of events give no verdict by themselves.
+_DECISIVE = EVENT_FIELDS - {"term", "lock", "action", "seq", "kind"} | {ENTRY}
+
+
+def has_native_fields(recognition: Recognition) -> bool:
+    """Return whether the ordinary readers may reach a verdict."""
+    survey = recognition.survey
+    names = fields_of(survey.keys) if recognition.container == "csv" else survey.keys
+    for name, key in zip(names, survey.keys, strict=True):
+        parts = name.lower().split(".")  # `extra.hold`, or `vc.n1`
+        column = survey.columns[key]
+        has_kinds = "kind" in parts and any(kind.lower() in KINDS[1:] for kind in column.names_at(column.values))
+        if has_kinds or not _DECISIVE.isdisjoint(parts):
+            return True
+    return any(topic.has_native_events for topic in recognition.topics if topic.check == LEADERS)
+
+
+def combined(ordinary: TraceReport, plain: TraceReport, recognition: Recognition) -> TraceReport:
+    """Return the report of both readings."""
+    if ordinary.interrupted or plain.interrupted:
+        return replace(ordinary, interrupted=True)
+    if plain.errors or len(ordinary.traces) != len(plain.traces):
+        return ordinary if ordinary.traces and not ordinary.errors else plain
+    if ordinary.errors:
+        return ordinary
+    results = (_of_both(one, other, recognition) for one, other in zip(ordinary.traces, plain.traces, strict=True))
+    return replace(ordinary, traces=tuple(results))
+
+
+def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition) -> TraceResult:
+    recognized = {finding.check: finding for finding in plain.findings}
+    findings = []
+    notes = []
+    for finding in ordinary.findings:
+        topic = recognition.topic(finding.check)
+        other = recognized.get(finding.check)
+        if finding.check == INPUT and _is_about_a_recognized_event(finding, recognition):
+            findings += filter(None, [other])
+        elif topic is None or topic.is_native or other is None or other.outcome is TraceOutcome.NOT_ASKED:
+            findings.append(finding)
+        elif other.outcome is TraceOutcome.UNKNOWN and ordinary.outcome is TraceOutcome.ACCEPTED:
+            problem = other.reason.partition("\n")[0]
+            findings.append(warned(finding, Omission(other.kind, problem, "")))
+            notes += [] if finding.outcome is TraceOutcome.ACCEPTED else [f"{finding.check} is not checked. {problem}"]
+        else:
+            findings.append(other if _prevails(other, finding, topic) else finding)
+    if all(finding in plain.findings for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED):
+        return plain
+    result = replace(ordinary, findings=tuple(findings), notes=(*ordinary.notes, *notes))
+    if any(finding in plain.answered for finding in findings):
+        result = replace(result, reading="; ".join(filter(None, (ordinary.reading, plain.reading))))
+    if result.outcome is TraceOutcome.UNKNOWN and plain.command:
+        result = replace(result, advice="", suggestion=plain.suggestion, command=plain.command)
+    return result
+
+
+def _prevails(recognized: TraceFinding, ordinary: TraceFinding, topic: Topic) -> bool:
+    """Return whether the finding by the recognized mapping replaces that of the ordinary readers."""
+    if recognized.outcome is TraceOutcome.REJECTED or ordinary.outcome in (
+        TraceOutcome.NOT_ASKED,
+        TraceOutcome.ACCEPTED,
+    ):
+        return True
+    if topic.check == CLOCKS:  # Without its messages, the ordinary readers have demanded a tick on every line.
+        return topic.events is not None and not topic.has_native_events
+    return not (topic.check == LEADERS and topic.has_native_events)
+
+
+def _is_about_a_recognized_event(doubt: TraceFinding, recognition: Recognition) -> bool:
+    """Return whether the ordinary readers doubt a line that looks like an event, and that is now read as one."""
+    records = recognition.survey.records
+    rows = (row for topic in recognition.topics if topic.events and not topic.is_native for row in topic.events.rows())
+    return any(records[row].place == doubt.place for row in rows)

@@ -1,0 +1,97 @@
+"""Writes the command that ends a refusal or an unknown result, and says what it assumes."""
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import field, replace
+
+from dscheck.base.record import record
+from dscheck.host.terminal import dscheck_command
+from dscheck.traces.logs.syntax.files.sources import NamedText
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.verdict import TraceResult, Unreadable
+
+
+@record
+class Suggestion:
+    """Options to add to those of the user.
+
+    Attributes:
+        assumes: a clause that must be true for the options to be right, such as "`GRANT` acquires a lock".
+    """
+
+    assumes: str
+    checks: tuple[str, ...] = ()
+    fields: Mapping[str, str] = field(default_factory=dict)
+    words: Mapping[str, str] = field(default_factory=dict)
+    is_in_order: bool = False
+    lease: str | None = None
+
+    def applied_to(self, options: VerifyOptions) -> VerifyOptions:
+        """Return the options with these added."""
+        return replace(
+            options,
+            checks=options.checks or self.checks,
+            fields={**options.fields, **self.fields},
+            words={**options.words, **self.words},
+            lease=self.lease or options.lease,
+            reading=replace(options.reading, order="total") if self.is_in_order else options.reading,
+        )
+
+
+def with_suggestion(
+    result: TraceResult, suggestion: Suggestion, files: Sequence[str], options: VerifyOptions
+) -> TraceResult:
+    """Let a result end with a command."""
+    return replace(result, advice="", suggestion=_sentence(suggestion), command=_command(suggestion, files, options))
+
+
+def with_remedy(error: Unreadable, suggestion: Suggestion, files: Sequence[str], options: VerifyOptions) -> Unreadable:
+    """Let a refusal end with a command."""
+    lines = (error.help, _sentence(suggestion), _command(suggestion, files, options))
+    return replace(error, help="\n".join(filter(None, lines)))
+
+
+def _sentence(suggestion: Suggestion) -> str:
+    return f"If {suggestion.assumes}, run:"
+
+
+def _command(suggestion: Suggestion, files: Sequence[str], given: VerifyOptions) -> str:
+    """Return a command line, or a call in Python if the input is in memory."""
+    options = suggestion.applied_to(given)
+    times = options.reading.times
+    settings = {
+        "checks": ",".join(options.checks),
+        "fields": options.fields,
+        "words": options.words,
+        "order": options.reading.order,
+        "merge": options.reading.merge,
+        "delimiter": options.reading.delimiter,
+        "skip_unmatched": options.reading.unmatched == "skip",
+        "time_zone": times.zone,
+        "year": times.year,
+        "time_unit": times.unit,
+        "delivery": ",".join(options.delivery),
+        **options.durations(),
+        "drift_ppm": options.drift_ppm,
+        "gaps": options.gaps,
+        "complete": options.complete,
+        "strict": options.strict,
+        "timeout": options.timeout,
+    }
+    stated = {name: value for name, value in settings.items() if value or type(value) is int}
+    if any(isinstance(file, NamedText) for file in files):
+        keywords = "".join(f", {name}={_in_python(value)}" for name, value in stated.items())
+        return f"dscheck.verify(trace{keywords})"
+    arguments = [argument for name, value in stated.items() for argument in _arguments(name, value)]
+    return dscheck_command("verify", files, *arguments)
+
+
+def _in_python(value: object) -> str:
+    return json.dumps(value, ensure_ascii=False) if isinstance(value, str | dict) else repr(value)
+
+
+def _arguments(name: str, value: object) -> list[str]:
+    flag = f"--{name.replace('_', '-')}"
+    if isinstance(value, Mapping):
+        return [word for key, one in value.items() for word in (flag.removesuffix("s"), f"{key}={one}")]
+    return [flag] if value is True else [flag, str(value)]

@@ -1,0 +1,110 @@
+"""Decides whether to look for plain traces at all. Most logs are none, and must not pay for their recognition."""
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any
+
+from dscheck.base.limits import LimitReached
+from dscheck.base.wording import hint
+from dscheck.traces.account import Cause
+from dscheck.traces.checks.definition import WrongQuestion
+from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.logs.meaning.vocabulary import KEYS, may_be_plain, name_of
+from dscheck.traces.logs.syntax.fields import FIELDS, KINDS
+from dscheck.traces.logs.syntax.files.sources import NamedText, open_source
+from dscheck.traces.logs.syntax.logging_records import dicts_as_json_lines
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.verification.runner.limits import VerificationLimits
+from dscheck.verification.runner.supervision import unreadable
+from dscheck.version import version
+
+Verify = Callable[[Sequence[str | Trace], VerifyOptions], TraceReport]
+_ONLY_NATIVE = ("format", "f", "vars", "vv", "dot")  # a header, or values that JSON would not keep as they are
+
+
+def allows_recognition(options: VerifyOptions) -> bool:
+    """Return whether no option says by itself what the events are."""
+    return (options.rules, options.spec, options.reading.mapping, options.reading.pattern) == (None,) * 4
+
+
+def verify_with_recognition(sources: Sequence[str | Trace], options: VerifyOptions, verify: Verify) -> TraceReport:
+    """Verify the sources with `verify`, under the mappings of those that are plain traces.
+
+    They are recognized first if the options or their first lines suggest that. Otherwise they are recognized only if
+    the ordinary readers reach no verdict.
+
+    Raises:
+        WrongQuestion: `--field` is combined with an option that replaces it, or names no field.
+    """
+    if not allows_recognition(options):
+        if options.fields:
+            problem = "--field cannot be combined with --rules, --spec, --mapping or --pattern"
+            raise WrongQuestion(problem, "write it as a line of a mapping file: FIELD = SOURCE")
+        return verify(sources, options)
+    for field in options.fields:
+        _require_known_field(field)
+    files = [source for source in sources if isinstance(source, str)]
+    ordinary = None
+    try:
+        if not (options.fields or _begins_as_plain_trace(files, options)):
+            ordinary = verify(sources, options)
+            if not (files and _lacks_verdict(ordinary)):
+                return ordinary
+        from dscheck.verification.plain.passes import verify_plain_traces
+
+        return verify_plain_traces(sources, options, verify, ordinary)
+    except TraceError as error:
+        return TraceReport(version(), (), (unreadable(error),))
+    except (LimitReached, MemoryError) as cause:
+        finding = VerificationLimits(options.timeout, options.max_memory).finding(INPUT, cause)
+        results = (TraceResult(file, file, "not read", "a limit was reached", 0, 0, (finding,)) for file in files)
+        return TraceReport(version(), tuple(results)) if ordinary is None else ordinary
+    except KeyboardInterrupt:
+        return replace(TraceReport(version(), ()) if ordinary is None else ordinary, interrupted=True)
+
+
+def _require_known_field(field: str) -> None:
+    if field not in KEYS and field not in FIELDS:
+        fields = f"the fields are {', '.join(KEYS)}, and those of dscheck's own format"
+        raise WrongQuestion(f"--field: there is no field `{field}`", hint(field, [*KEYS, *FIELDS], fields))
+
+
+def _begins_as_plain_trace(files: list[str], options: VerifyOptions) -> bool:
+    for file in files:
+        with suppress(TraceError):  # The ordinary readers report it.
+            if may_be_plain(open_source(file).head) or options.words:
+                from dscheck.verification.plain.passes import begins_as_plain_trace
+
+                if begins_as_plain_trace([file], options):
+                    return True
+    return False
+
+
+def _lacks_verdict(report: TraceReport) -> bool:
+    causes = {finding.cause for result in report.traces for finding in result.findings}
+    is_undecided = report.errors or any(result.outcome is TraceOutcome.UNKNOWN for result in report.traces)
+    return bool(is_undecided) and not report.interrupted and Cause.UNFINISHED not in causes
+
+
+def as_plain_trace(records: Sequence[Mapping[str, Any]], name: str, options: VerifyOptions) -> NamedText | None:
+    """Return dicts as a file of JSON lines if they are a plain trace, or None if they are in the native format."""
+    if not (allows_recognition(options) or options.fields):
+        return None
+    keys = set().union(*records)
+    has_other_names = not FIELDS.keys() >= keys or any(
+        isinstance(value := record.get(key), str) and value not in KINDS and name_of(value)
+        for key in keys & {"action", "kind"}
+        for record in records
+    )
+    if not (options.fields or ((has_other_names or options.words) and keys.isdisjoint(_ONLY_NATIVE))):
+        return None
+    from dscheck.verification.plain.passes import needs_recognition
+
+    file = NamedText(name)
+    file.text = dicts_as_json_lines(records)
+    return file if options.fields or needs_recognition(file, options) else None

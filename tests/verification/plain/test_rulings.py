@@ -1,0 +1,269 @@
+"""Each rule for reading a plain trace, on the smallest input that needs it, mostly beside a twin that does not.
+
+In a case, `;` separates the lines, and `a:name` stands for `process=a event=name`. `@3` is a time, in seconds. The
+expected result may continue with `->` and the result of the suggested command.
+"""
+
+import re
+import shlex
+
+import pytest
+
+from dscheck.cli.verify import parse_options
+from dscheck.verification.runner.verification import verify
+
+HANDOVER = "a:lock_acquired; a:lock_released; b:lock_acquired; b:lock_released; a:lock_acquired"
+PING = "a:send to=b lamport=5; b:recv from=a lamport=6"
+
+NAMES = {
+    "strong names": (HANDOVER, "accepted"),
+    "strong names, overlapping": ("a:lockAcquired; b:lockAcquired; a:lockReleased", "rejected"),
+    "constant messages": ("@1 INFO lock acquired pid=1; @2 INFO lock acquired pid=2", "rejected"),
+    "a name is a whole value": (f"{HANDOVER}; b:lock_not_acquired", "accepted"),
+    "`acquire` beside `lock`": ("a:acquire lock=L; b:acquire lock=L; a:release lock=L", "rejected"),
+    "weak names": ("a:enter; b:enter; a:exit", "unknown -> rejected"),
+    "unknown names": ("a:GRAB_GRANTED; b:GRAB_GRANTED; a:FREE", "unknown -> rejected"),
+    "an unknown key for the events": (
+        "pid=1 did=enter_cs; pid=2 did=enter_cs; pid=1 did=exit_cs",
+        "unknown -> rejected",
+    ),
+    "a weak release after a strong acquire": ("a:enter_cs; a:RELEASE; b:enter_cs; b:RELEASE; a:enter_cs", "accepted"),
+    "a weak release beside a strong one": ("a:enter_cs; a:exit; b:enter_cs; a:exit_cs", "rejected"),
+    "the name of a message": ("a:recv type=lock_granted; b:recv type=lock_granted; a:tick", "refused"),
+    "a lock around a section": ("a:lock_acquired; a:enter_cs; b:enter_cs; a:exit_cs; a:lock_released", "rejected"),
+    "a sentence": (f'{HANDOVER}; process=b msg="b has acquired lock now"', "unknown -> accepted"),
+}
+LOCKS = {
+    "attempts": (
+        "a:acquire lock=L; a:acquired lock=L; b:acquire lock=L; a:release lock=L; b:acquired lock=L",
+        "accepted",
+    ),
+    "a failure": (f"{HANDOVER}; b:lock_acquired success=false", "accepted"),
+    "a success": (f"{HANDOVER}; b:lock_acquired success=true", "rejected"),
+    "a status of 0": (f"{HANDOVER}; b:lock_acquired status=0", "rejected"),
+    "an unclear status": (
+        "a:lock_acquired status=ok; b:lock_acquired status=nope; a:lock_released; b:lock_acquired status=ok",
+        "unknown -> accepted",
+    ),
+    "a release in `finally`": (f"{HANDOVER}; c:lock_released", "accepted"),
+    "two readers": ("a:lock_acquired mode=shared; b:lock_acquired mode=shared; a:lock_released", "accepted"),
+    "a reader and a writer": ("a:lock_acquired mode=shared; b:lock_acquired mode=write; a:lock_released", "rejected"),
+    "a second reader and a writer": (
+        "a:read_lock_acquired; b:read_lock_acquired; a:read_lock_released; c:write_lock_acquired; b:read_lock_released",
+        "rejected",
+    ),
+    "an upgrade beside a reader": ("a:read_lock_acquired; b:read_lock_acquired; a:write_lock_acquired", "rejected"),
+    "a renewal": (f"a:lock_acquired; {HANDOVER}", "accepted"),
+    "a nested hold": (
+        "a:lock_acquired; a:lock_acquired; a:lock_released; b:lock_acquired; a:lock_released",
+        "rejected",
+    ),
+    "a semaphore": ("a:lock_acquired permits=2; b:lock_acquired permits=2; a:lock_released", "unknown -> rejected"),
+    "an unread name of the lock": (
+        "a:lock_acquired job=x; b:lock_acquired job=y; a:lock_released job=x; b:lock_acquired job=x",
+        "unknown -> accepted",
+    ),
+    "a key that is new for each hold": (
+        "a:lock_acquired lock_id=x; b:lock_acquired lock_id=y; a:lock_released lock_id=x",
+        "unknown -> rejected",
+    ),
+    "a token": ("a:lock_acquired token=x; b:lock_acquired token=y; a:lock_released token=x", "rejected"),
+    "a section has no name": ("a:enter_cs job=x; b:enter_cs job=y; a:exit_cs job=x", "rejected"),
+    "an unread expiry": (
+        "a:lock_acquired; a:lock_expired; b:lock_acquired; b:lock_released; a:x",
+        "unknown -> accepted",
+    ),
+    "a late expiry": ("a:lock_acquired; b:lock_acquired; a:lock_expired; b:lock_released", "rejected"),
+    "the crash of the holder": (
+        "a:lock_acquired lock=L; b:wait; a:crash; b:lock_acquired lock=L; b:lock_released lock=L",
+        "unknown -> accepted",
+    ),
+    "the crash of another": ("a:lock_acquired; c:crash; b:lock_acquired; a:lock_released", "rejected"),
+    "an unread release": ("a:lock_acquired; a:finish; b:lock_acquired; b:finish; a:x", "unknown -> accepted"),
+    "a time limit": ("@1 a:lock_acquired ttl_s=5; @9 b:lock_acquired ttl_s=5", "unknown -> accepted"),
+    "within the time limit": ("@1 a:lock_acquired ttl_s=5; @2 b:lock_acquired ttl_s=5", "rejected"),
+    "a time limit and a release": (
+        "@1 a:lock_acquired ttl=5; @9 b:lock_acquired ttl=5; @10 a:lock_released",
+        "rejected",
+    ),
+    "a failed release": ("a:lock_acquired; b:lock_acquired; a:lock_released ok=false", "unknown -> rejected"),
+    "a theft": (f"{HANDOVER}; b:lock_stolen", "accepted with a warning"),
+}
+NODES = {
+    "threads": ("host=h thread=1 event=enter_cs; host=h thread=2 event=enter_cs; host=g thread=1 event=x", "rejected"),
+    "hosts with threads": (
+        (
+            "@1 host=g thread=1 event=enter_cs; @2 host=g thread=1 event=exit_cs; "
+            "@3 host=h thread=1 event=enter_cs; @4 host=h thread=2 event=enter_cs"
+        ),
+        "rejected",
+    ),
+    "unread holders in a node": (
+        "a:enter_cs coro=x; a:enter_cs coro=y; a:exit_cs coro=x; a:exit_cs coro=y; b:enter_cs coro=x; a:x",
+        "unknown -> rejected",
+    ),
+    "an event without a node": (f"{HANDOVER}; event=lock_acquired", "refused"),
+    "an unknown key": ("cook=a event=enter_cs; cook=b event=enter_cs; cook=a event=exit_cs", "refused -> rejected"),
+    "native fields": ("@1 actor=a lock=L hold=true; @2 actor=b lock=L hold=true", "rejected"),
+}
+LEADERS = {
+    "one term": ("a:became_leader term=1; b:became_leader term=1", "rejected"),
+    "two terms": ("a:became_leader term=1; b:became_leader term=2; a:heartbeat_received term=2", "accepted"),
+    "the term of an earlier event": (
+        "a:campaign term=1; b:campaign term=1; a:became_leader; b:became_leader",
+        "rejected",
+    ),
+    "late reports": (
+        (
+            "a:leader_elected leader=a term=1; a:leader_elected leader=b term=2; a:leader_elected leader=a term=3; "
+            "c:leader_elected leader=a term=1"
+        ),
+        "accepted",
+    ),
+    "conflicting reports": ("c:leader_elected leader=a term=1; d:leader_elected leader=b term=1", "rejected"),
+    "a report without a term": (
+        "a:new_leader leader=a; b:new_leader leader=a; a:step_down; b:became_leader",
+        "accepted",
+    ),
+    "an unread leader": (
+        "a:leader_elected chosen=b term=1; b:leader_elected chosen=b term=1; a:leader_elected chosen=a term=2",
+        "unknown -> accepted",
+    ),
+    "an unread group": (
+        "a:became_leader term=1 cluster=x; b:became_leader term=1 cluster=y; b:became_leader term=2 cluster=x",
+        "unknown -> accepted",
+    ),
+    "a key of each node": ("a:became_leader term=1 rack=x; b:became_leader term=1 rack=y", "rejected"),
+    "rounds": ("a:became_leader round=1; b:became_leader round=2; a:x", "unknown -> accepted"),
+    "a crash": ("@1 a:became_leader; @2 a:crash; @3 b:became_leader", "unknown -> accepted"),
+    "a failure that another reports": (
+        "@1 a:became_leader; @2 b:leader_failed; @3 b:became_leader",
+        "unknown -> rejected",
+    ),
+    "a crash within a term": ("a:became_leader term=1; a:crash; b:became_leader term=1", "rejected"),
+    "flags": ("@1 pod=a is_leader=true; @2 pod=b is_leader=true", "rejected"),
+}
+CLOCKS = {
+    "a receive before its send": ("a:send to=b lamport=5; b:recv from=a lamport=2", "rejected"),
+    "reordering": ("a:send to=b lamport=1; a:send to=b lamport=5; b:recv from=a lamport=2", "accepted"),
+    "a second receive": (
+        "a:send to=b lamport=1; a:send to=b lamport=5; b:recv from=a lamport=2; b:recv from=a lamport=3",
+        "rejected",
+    ),
+    "no senders": ("a:send lamport=4; c:send lamport=5; b:recv lamport=5; b:x lamport=5; b:recv lamport=9", "accepted"),
+    "a peer in a text": (
+        '1:send lamport=5 info="to P2"; 3:send lamport=1; 2:recv lamport=2 info="from P1"',
+        "rejected",
+    ),
+    "a peer under an unknown key": (
+        "a:send other=b lamport=5; c:send other=b lamport=1; b:recv other=a lamport=2",
+        "rejected",
+    ),
+    "an id under an unknown key": (
+        "a:send pkt=x lamport=1; a:send pkt=y lamport=5; b:recv pkt=y lamport=2",
+        "rejected",
+    ),
+    "the stamp identifies the send": ("a:send lamport=1; a:send lamport=5; b:recv msg_ts=5 lamport=2", "rejected"),
+    "a repeated name": ("a:send msg=OK lamport=1; a:send msg=OK lamport=5; b:recv msg=OK lamport=2", "accepted"),
+    "a duplicate": ("a:send msg=m lamport=1; b:recv msg=m lamport=2; b:recv msg=m lamport=3", "accepted"),
+    "a surplus": ("a:send to=b lamport=5; b:recv from=a lamport=2; b:recv from=a lamport=6", "unknown"),
+    "an unread send": ("a:REQUEST lamport=1; a:send to=b lamport=5; b:recv from=a lamport=2", "unknown -> accepted"),
+    "a send that counts for its own node": ("b:send lamport=1; a:send lamport=5; b:recv lamport=2", "unknown"),
+    "a clock that goes back": (f"{PING}; b:local lamport=3", "rejected"),
+    "a restart": (f"{PING}; b:restart; b:local lamport=1", "unknown -> rejected"),
+    "a line without a tick": (f"{PING}; b:local lamport=6; b:local lamport=9", "accepted"),
+    "a receive without a tick": (f"b:local lamport=6; {PING}", "rejected"),
+    "stamps": ("a:send to=b lamport=5; b:recv from=a lamport=5", "unknown"),
+    "clocks before the update": (
+        "a:send lamport=5; b:x lamport=1; b:recv lamport=1; b:send lamport=7; a:recv lamport=5",
+        "unknown",
+    ),
+    "nothing to compare": ("a:local lamport=1; b:local lamport=1", "unknown"),
+    "nothing to compare beside a lock": ("a:enter_cs lamport=1; a:exit_cs; b:enter_cs lamport=1; a:x", "accepted"),
+    "`clock` with ticks": ("a:x clock=1; a:x clock=2; a:send clock=3; b:recv clock=1", "rejected"),
+    "`clock` with real times": ("a:x clock=100; a:send clock=170; b:recv clock=160", "unknown -> rejected"),
+    "a small timestamp": ("a:send timestamp=5; b:recv timestamp=2", "unknown -> rejected"),
+    "a simulated time": ("a:send timestamp=1; b:x timestamp=2; b:recv timestamp=2", "accepted"),
+    "vectors that count sends": ("0:send to=1 vc=[1,0]; 1:recv from=0 vc=[1,0]; 1:send to=0 vc=[1,1]", "accepted"),
+    "a vector that is not merged": ("0:send vclock=(1,0); 1:recv vclock=(0,1) from=0", "rejected"),
+    "vectors without senders": (
+        "0:send to=2 vc=[1,0,0]; 1:send to=2 vc=[0,1,0]; 2:recv vc=[1,0,1]; 2:recv vc=[1,0,2]",
+        "rejected",
+    ),
+    "a vector that lacks a cause": (
+        (
+            "1:send to=2 vc=[0,1,0]; 0:send to=1 vc=[1,0,0]; 1:recv from=0 vc=[1,2,0]; 1:send to=2 vc=[1,3,0]; "
+            "2:recv from=1 vc=[0,3,1]"
+        ),
+        "rejected",
+    ),
+    "a vector from the future": ("0:send to=1 vc=[1,0]; 1:recv from=0 vc=[7,1]", "unknown"),
+    "a buffered message": ("0:broadcast vc=[1,0]; 1:receive from=0 vc=[0,0]; 1:deliver from=0 vc=[1,0]", "accepted"),
+}
+ORDER = {
+    "grouped by node": ("a:enter_cs; a:exit_cs; b:enter_cs; b:exit_cs", "unknown -> accepted"),
+    "times against lines": ("@1 a:enter_cs; @3 a:exit_cs; @2 b:enter_cs; @4 b:exit_cs", "rejected"),
+    "ticks that tie": ("a:enter_cs t=1; b:enter_cs t=2; a:exit_cs t=2", "rejected"),
+    "ticks against lines": ("a:enter_cs t=1; b:enter_cs t=5; a:exit_cs t=2; b:exit_cs t=6", "unknown -> rejected"),
+    "messages oblige no chain": (f"{HANDOVER}; {PING}", "accepted"),
+    "messages give an order": (
+        "a:enter_cs; a:exit_cs; a:send msg=m lamport=1; b:recv msg=m lamport=2; b:enter_cs",
+        "accepted",
+    ),
+    "intervals": ("pid=1 cs_enter=1.5 cs_exit=2.5; pid=2 cs_enter=2.75 cs_exit=3.5", "accepted"),
+    "intervals that overlap": ("pid=1 cs_enter=1.5 cs_exit=2.5; pid=2 cs_enter=2.25 cs_exit=3.5", "rejected"),
+}
+ROLES = "node=a role=leader term=1; node=b role=follower term=1"
+NATIVE_FIELDS = {
+    "a violation by strong names": (f"{ROLES}; node=a event=enter_cs; node=b event=enter_cs", "rejected"),
+    "a violation by native fields": (f"{ROLES}; node=b role=leader term=1; node=a event=enter_cs", "rejected"),
+    "a doubt about an unclaimed check": (f"{ROLES}; node=a lamport=1", "accepted"),
+    "a clock beside native messages": (
+        "node=a kind=send msg_id=1 lamport=5; node=b kind=recv msg_id=1 lamport=2",
+        "rejected",
+    ),
+    "a doubt about a claimed check": (
+        "node=a kind=send msg_id=1 lamport=5; node=b kind=recv msg_id=1 lamport=5",
+        "accepted with a warning",
+    ),
+}
+CASES = NAMES | LOCKS | NODES | LEADERS | CLOCKS | ORDER | NATIVE_FIELDS
+
+
+def written(lines, folder):
+    text = re.sub(r"(?:^|(?<= ))(\w+):(\w+)", r"process=\1 event=\2", lines)
+    text = re.sub(r"@(\d+)", lambda found: f"2026-03-01T10:00:{int(found[1]):02}.001Z", text)
+    (folder / "trace.log").write_text(text.replace("; ", "\n") + "\n", "utf-8")
+    return str(folder / "trace.log")
+
+
+def summary(report):
+    if report.errors:
+        assert report.exit_code() == 2, report.errors
+        return "refused"
+    has_warning = any(finding.warnings for finding in report.traces[0].findings)
+    return f"{report.outcome} with a warning" if has_warning else str(report.outcome)
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_ruling(name, tmp_path):
+    lines, expected = CASES[name]
+    first, _, second = expected.partition(" -> ")
+    path = written(lines, tmp_path)
+    report = verify([path], parse_options([path]))
+    assert summary(report) == first, [*report.errors, *(result.answered for result in report.traces)]
+    if second:
+        command = report.errors[0].help.split("\n")[-1] if report.errors else report.traces[0].command
+        assert summary(verify([path], parse_options(shlex.split(command)[2:]))) == second, command
+
+
+def test_a_name_that_first_occurs_late_is_read(tmp_path):
+    idle = "; ".join(f"a:work step={step}" for step in range(3000))
+    path = written(f"{idle}; a:enter_cs; b:enter_cs; a:exit_cs", tmp_path)
+    assert summary(verify([path], parse_options([path]))) == "rejected"
+
+
+def test_an_unread_ending_is_found_among_many_like_it(tmp_path):
+    early = "; ".join(f"c:crash step={step}" for step in range(1500))
+    path = written(f"{early}; c:enter_cs; c:crash step=7; b:enter_cs; b:exit_cs; c:x", tmp_path)
+    assert summary(verify([path], parse_options([path]))) == "unknown"

@@ -1,0 +1,69 @@
+"""Simulated runs get the simulator's verdict in every container, whatever words of the vocabulary they use."""
+
+from random import Random
+
+import pytest
+
+import dscheck
+from tests.support.generators import plain_traces
+from tests.support.generators.plain_traces import CONTAINERS, GROUPED_BY_NODE
+
+TOPICS = ("lock", "leader", "leader with terms", "lc", "lc with ids", "vc", "vc with ids")
+
+
+def simulated(random, topic, is_faulty):
+    """Return a run, the check of its topic, and whether the run shows a violation."""
+    if topic == "lock":
+        return plain_traces.lock_run(random, is_faulty=is_faulty), "mutual-exclusion", is_faulty
+    if topic.startswith("leader"):
+        run = plain_traces.election_run(random, is_faulty=is_faulty, has_terms="terms" in topic)
+        return run, "single-leader", is_faulty
+    run = plain_traces.clock_run(random, is_faulty=is_faulty, clock=topic[:2], has_ids="ids" in topic)
+    return run, "causality", not plain_traces.has_matching(run, topic[:2])
+
+
+def compare(topic, seed, folder):
+    random = Random(f"{topic} {seed}")
+    is_faulty, has_times = bool(seed % 2), random.random() < 0.6
+    run, check, shows_violation = simulated(random, topic, is_faulty)
+    records, node_key = plain_traces.spelled(random, run, has_times=has_times)
+    inputs = {"dicts": records}
+    for container, write in CONTAINERS.items():
+        (folder / container).mkdir(parents=True)
+        for name, text in write(records, node_key).items():
+            (folder / container / name).write_text(text, "utf-8")
+        inputs[container] = folder / container
+    for container, given in inputs.items():
+        report = dscheck.verify(given, context=0)
+        assert not report.errors, f"{container}\n{report}"
+        (result,) = report.traces
+        (finding,) = [finding for finding in result.answered if finding.check == check]
+        lacks_order = topic in ("lock", "leader") and container in GROUPED_BY_NODE and not has_times
+        allowed = {"rejected" if shows_violation else "accepted"}
+        if lacks_order:
+            allowed = {"unknown"} | (allowed & {"rejected"})
+        elif is_faulty and not shows_violation:  # Another matching hides it, but a vector may still be incomplete.
+            allowed.add("rejected")
+        if is_faulty and finding.kind == "unclear clock":
+            allowed.add("unknown")
+        assert result.outcome in allowed, f"{container}\n{report}"
+
+
+@pytest.mark.parametrize("topic", TOPICS)
+def test_a_healthy_and_a_faulty_run(topic, tmp_path):
+    for seed in range(2):
+        compare(topic, seed, tmp_path / str(seed))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("topic", TOPICS)
+def test_further_runs(topic, tmp_path):
+    for seed in range(2, 14):
+        compare(topic, seed, tmp_path / str(seed))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("topic", TOPICS)
+def test_many_runs(topic, tmp_path):
+    for seed in range(14, 100):
+        compare(topic, seed, tmp_path / str(seed))
