@@ -14,10 +14,10 @@
 #define LONGEST_NAP (20 * MILLISECOND)
 
 /* Jumps pay if they skip so many times the CPU time of the timekeeper. Otherwise it looks at the run only rarely. */
-#define MIN_RETURN 8
+#define MIN_RETURN 4
 #define MAX_CREDIT (500 * MILLISECOND)
 #define MAX_DEBT (20 * MILLISECOND)
-#define NAP_IN_DEBT (50 * MILLISECOND)
+#define LONGEST_NAP_IN_DEBT (200 * MILLISECOND)
 
 #define CONNECT_RETRY (1100 * MILLISECOND) /* TCP repeats a dropped connection request after a second. */
 
@@ -211,13 +211,15 @@ EXPORTED void dscheck_keep_time(const char *path, int connection)
     struct watch *watch = &keeper->watch;
     start_watching(watch, file, path);
     prctl(PR_SET_TIMERSLACK, 1000);
-    int64_t pause = SHORTEST_NAP;
+    int64_t pause = SHORTEST_NAP, pause_in_debt = LONGEST_NAP;
     for (bool is_open = true; is_open;) {
         int64_t start = true_time(CLOCK_MONOTONIC), skipped = skipped_by(file);
         watch->obstacle[0] = 0;
         if (try_jump(keeper)) pause = SHORTEST_NAP;
         bool is_in_debt = !is_worthwhile(keeper, skipped_by(file) - skipped);
-        is_open = rest(watch, connection, is_in_debt ? NAP_IN_DEBT : pause);
+        is_open = rest(watch, connection, is_in_debt ? pause_in_debt : pause);
+        pause_in_debt = is_in_debt ? pause_in_debt + pause_in_debt / 16 : LONGEST_NAP;
+        if (pause_in_debt > LONGEST_NAP_IN_DEBT) pause_in_debt = LONGEST_NAP_IN_DEBT;
         pause += pause / (pause < MILLISECOND / 2 ? 2 : 8);
         if (pause > LONGEST_NAP) pause = LONGEST_NAP;
         if (watch->obstacle[0]) report_obstacle(keeper, true_time(CLOCK_MONOTONIC) - start);
