@@ -9,6 +9,7 @@ from dscheck.base.source import SourceFile
 from dscheck.report.text.counterexample_as_text import counterexample_as_text
 from dscheck.report.text.run_ending import length_text, steps_text
 from dscheck.results.counterexample import Change, Counterexample, MessageEvent, Reason, Step
+from dscheck.results.marked_text import DatedTruth
 
 pytestmark = pytest.mark.second_tier
 
@@ -180,15 +181,17 @@ def test_an_abridged_explanation_keeps_its_roots_and_the_end_of_a_chain_of_obsta
 def test_an_abridged_explanation_keeps_the_compared_values_before_many_obstacles():
     compared = Reason("a == b", "false", (Reason("a", "2"), Reason("b", "1")))
     obstacles = (Reason(f"obstacle {number}", "") for number in range(12))
-    text = render(why=(Reason("a == b or c", "false from there on", (compared,)), *obstacles), detail="short")
+    text = render(
+        why=(Reason("a == b or c", DatedTruth("false from there on"), (compared,)), *obstacles), detail="short"
+    )
     assert "a = 2 b = 1 obstacle 0" in " ".join(text.split())
 
 
 def test_an_abridged_explanation_keeps_each_value_with_its_step():
     chain = ()
     for step in range(6, 0, -1):
-        atom = Reason("x > 0", f"true after step {step}", (Reason("x", str(step)),))
-        chain = (Reason(f"part {step}", f"false after step {step}", (atom, *chain)),)
+        atom = Reason("x > 0", DatedTruth(f"true after step {step}"), (Reason("x", str(step)),))
+        chain = (Reason(f"part {step}", DatedTruth(f"false after step {step}"), (atom, *chain)),)
     text = " ".join(render(why=chain, detail="short").split())
     shown = [step for step in range(1, 7) if f"x = {step}" in text]
     assert len(shown) >= 3

@@ -6,6 +6,7 @@ import pytest
 
 import dscheck
 from dscheck.report.serialization.reports import report_as_json, report_from_json
+from dscheck.results.marked_text import DatedTruth, UnfairStatus
 
 HISTORY = "0 :invoke :write 1\n0 :ok :write 1\n2 :invoke :write 2\n" + "".join(
     f"1 :invoke :read nil\n1 :ok :read {value}\n" for value in (2, 1)
@@ -49,3 +50,22 @@ def test_keys_of_witnesses_are_recovered(log, keys, tmp_path):
 
 def test_scenario_of_a_run_is_recovered():
     assert_is_recovered(dscheck.check_text(OUTAGE), {"starts_from"})
+
+
+STOPS_EARLY = """protocol StopsEarly
+process A:
+    var x: 0..1 = 0
+    action go when x == 0: x = 1
+eventually moved: A.x == 1
+final: true
+"""
+
+
+def test_a_saved_check_gets_back_the_attributes_of_its_texts():
+    report = dscheck.check_text(STOPS_EARLY)
+    for one in (report, report_from_json(report_as_json(report), "saved.json")):
+        (check,) = one.checks
+        (run,) = check.counterexamples
+        assert check.reason.violated == "moved"
+        assert any(isinstance(reason.value, DatedTruth) for reason in run.why)
+        assert any(isinstance(reason.value, UnfairStatus) for reason in run.fairness)

@@ -1,13 +1,55 @@
-"""Recovers the keys that reports saved by older versions lack, from the sentences that those versions wrote."""
+"""Recovers what a saved report lacks from its sentences.
+
+Older versions wrote fewer keys, and no version saves the attributes of `results.marked_text`. These affect only how
+the report is printed. When a message is reworded, keep its old form here and add the new one.
+"""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from typing import Any
 
+from dscheck.results.counterexample import Counterexample
+from dscheck.results.marked_text import Basis, CheckReason, CommandAdvice, DatedTruth, SolverRefutation, UnfairStatus
+from dscheck.results.verdict import EXHAUSTIVE, PROVED_FROM_HISTORIES, REFUTED_FROM_HISTORIES, Caution
 from dscheck.traces.finding import Witness
 
 _OPERATION = re.compile(r"\S+ (?:(.+) \(invoked at line \d+\)|(.+ \(never returned\)))", re.DOTALL)
 _TIMELINE_ROW = re.compile(r"^ +(\+[^·\n]+) · (.+)", re.MULTILINE)
+_DATED_TRUTH = re.compile(r"(?:true|false) \w")
+
+
+def marked_texts_of_check(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the `reason`, `notes` and `advice` of a saved check with their attributes, given its fields by name."""
+    advice = values["advice"]
+    notes = (SolverRefutation(note) if note.startswith(REFUTED_FROM_HISTORIES) else note for note in values["notes"])
+    return {
+        "reason": _check_reason(values["reason"], (*values["counterexamples"], *values["closest"]), values["warnings"]),
+        "notes": tuple(notes),
+        "advice": CommandAdvice(advice) if advice.startswith("dscheck ") else advice,
+    }
+
+
+def _check_reason(text: str, runs: Iterable[Counterexample], warnings: Iterable[Caution]) -> CheckReason:
+    if text == EXHAUSTIVE:
+        return EXHAUSTIVE
+    if text.startswith(PROVED_FROM_HISTORIES):
+        return CheckReason(text, basis=Basis.HISTORIES)
+    violated = next((run.property for run in runs if _begins_with_violation(text, run.property)), "")
+    lines = (warning.line for warning in warnings if warning.kind == "vacuity" and text.startswith(warning.text))
+    return CheckReason(text, violated, warning_line=next(lines, 0))
+
+
+def _begins_with_violation(reason: str, name: str) -> bool:
+    words = name if name == "deadlock" else f"{name} is violated"
+    return re.match(rf"{re.escape(words)}\b", reason) is not None
+
+
+def marked_value(value: str) -> str:
+    """Return the value of a saved `Reason` as an instance of the class that it had."""
+    if _DATED_TRUTH.match(value):
+        return DatedTruth(value)
+    return UnfairStatus(value) if "not fair" in value else value
 
 
 def was_preempted(note: str) -> bool:

@@ -26,9 +26,8 @@ from dscheck.report.text.status import (
 )
 from dscheck.report.text.style import Style, plain
 from dscheck.results.counterexample import Counterexample
+from dscheck.results.marked_text import Basis, CommandAdvice, SolverRefutation, as_reason
 from dscheck.results.verdict import (
-    PROVED_FROM_HISTORIES,
-    REFUTED_FROM_HISTORIES,
     BlockResult,
     CheckResult,
     FileResult,
@@ -138,17 +137,11 @@ def _check_headline(file: FileResult, check: CheckResult, name_width: int, style
     left = LEFT + max(name_width, display_width(check.name)) + 2
     reason = check.reason if run is None else check.reason + uncounted_text(run)
     first, *others = sentence_lines(reason, WIDTH - left) or [""]
-    line = _line_of_failed_warning(check) if run is None else run.line
+    line = as_reason(check.reason).warning_line if run is None else run.line
     if not others and left + display_width(f"{first}  {file.path}:{line or check.line}") <= WIDTH:
         return [headline(file, check, first, line=line, name_width=name_width, style=style)]
     below = (" " * LEFT + text for text in sentence_lines(reason, WIDTH - LEFT))
     return [headline(file, check, "", line=line, name_width=name_width, style=style).rstrip(), *below]
-
-
-def _line_of_failed_warning(check: CheckResult) -> int:
-    """Return the line of the warning that has failed a check under `--strict`, or 0."""
-    warnings = (warning for warning in check.warnings if warning.kind == "vacuity")
-    return next((warning.line for warning in warnings if check.reason.startswith(warning.text)), 0)
 
 
 def _next_command(result: BlockResult | CheckResult, options: TextOptions) -> Iterator[Line]:
@@ -157,7 +150,7 @@ def _next_command(result: BlockResult | CheckResult, options: TextOptions) -> It
     if result.replay and not has_counterexample and status(result)[0] != "MET":
         advice = result.advice if isinstance(result, CheckResult) else ""
         command = "" if _repeats_the_search(result, options) else _if_new(result.replay, options)
-        if advice.startswith("dscheck "):  # A command stays on one line, so that it can be copied.
+        if isinstance(advice, CommandAdvice):  # A command stays on one line, so that it can be copied.
             command, advice = advice, ""
         yield from keyed("next", sentence_lines(advice, WIDTH - LEFT - KEY) or [printable(command)] * bool(command))
 
@@ -243,8 +236,8 @@ def _check_lines(
 
 
 def _is_decided_by_solver(check: CheckResult) -> bool:
-    is_refuted = any(note.startswith(REFUTED_FROM_HISTORIES) for note in check.notes)
-    return check.reason.startswith(PROVED_FROM_HISTORIES) or (is_refuted and not check.statistics.states)
+    is_refuted = any(isinstance(note, SolverRefutation) for note in check.notes)
+    return as_reason(check.reason).basis is Basis.HISTORIES or (is_refuted and not check.statistics.states)
 
 
 def _listed_properties(

@@ -30,6 +30,7 @@ from dscheck.results.counterexample import (
     expires_in,
     match_messages,
 )
+from dscheck.results.marked_text import DatedTruth, UnfairStatus
 from dscheck.results.times_with_units import with_units
 
 _INDENT = 4
@@ -39,7 +40,7 @@ _MAX_DRAWN_STEPS = 10
 _MAX_REASONS = 8  # In an abridged explanation.
 _MAX_FAULTS = 6  # Likewise.
 _MIN_FORMULA_REASONS = 5  # of a formula and its values, however many obstacles follow
-_AT_POSITION = re.compile(r"(?:true|false) \w")  # the value of a part of a temporal formula: `false after step 2`
+
 _ABRIDGED = "… (-v shows all)"
 _DEFAULTS = frozenset({"0", "false", "none", "{}", "[]"})
 _MAX_INDENT_DEPTH = 12  # Deeper levels of an explanation are not indented further.
@@ -330,7 +331,7 @@ def _divider(text: str, style: Style) -> str:
 
 def _is_routine(reason: Reason) -> bool:
     """Whether a reason about fairness only says that a fair step is taken or disabled."""
-    return bool(reason.value) and "not fair" not in reason.value
+    return bool(reason.value) and not isinstance(reason.value, UnfairStatus)
 
 
 def _fairness(reasons: tuple[Reason, ...], repeats: bool, style: Style) -> Iterator[str]:
@@ -518,6 +519,10 @@ def _why(reasons: tuple[Reason, ...], style: Style, *, abridged: bool) -> Iterat
         yield from (head + " " * left + style("bad", line) for line in more)
 
 
+def _has_position(reason: Reason) -> bool:
+    return isinstance(reason.value, DatedTruth)
+
+
 def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
     """Keep `_MAX_REASONS` nodes of an explanation. The children of an omitted node take its place.
 
@@ -533,11 +538,11 @@ def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
     def ranks(nodes: Iterable[Reason], parent: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
         for index, node in enumerate(nodes):
             place = (*parent, index)
-            if _AT_POSITION.match(node.value):
+            if _has_position(node):
                 dated_by[place] = place
             elif parent in dated_by:
                 dated_by[place] = dated_by[parent]
-            is_dated = _AT_POSITION.match(node.value) and not any(_AT_POSITION.match(one.value) for one in node.because)
+            is_dated = _has_position(node) and not any(_has_position(one) for one in node.because)
             if not parent:
                 rank = 0
             elif f"for {node.text} = {node.value}" in bindings:

@@ -1,11 +1,11 @@
 """Phrases that describe the length of a counterexample and the cycle or stuttering that ends a lasso."""
 
-import re
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 
 from dscheck.base.wording import counted
 from dscheck.results.counterexample import Counterexample, Reason
+from dscheck.results.marked_text import as_reason
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import CheckResult
 
@@ -63,7 +63,8 @@ def _violated(run: Counterexample) -> str:
 def deciding_run(check: CheckResult) -> Counterexample | None:
     """Return the run that shows the violation with which the reason of a check begins, if there is one."""
     runs = (*check.counterexamples, *check.closest)
-    return next((run for run in runs if re.match(rf"{re.escape(_violated(run))}\b", check.reason)), None)
+    violated = as_reason(check.reason).violated
+    return next((run for run in runs if violated and run.property == violated), None)
 
 
 def fairness_groups(reasons: Sequence[Reason]) -> list[tuple[str, list[str]]]:
