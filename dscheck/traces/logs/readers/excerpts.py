@@ -1,4 +1,9 @@
-"""Reads a few entries of a log again, by their line numbers."""
+"""Reads a few entries of a log again, by their line numbers.
+
+Events do not keep their text, so a report that quotes line 40,000 has to fetch it from the file. Parsing the whole file
+again would be slow. Instead, that line and the few before it are cut out, and given to the ordinary reader as a small
+log. This does not work for a *document*, such as a JSON array, whose lines cannot be parsed separately.
+"""
 
 import json
 from collections import defaultdict, deque
@@ -7,7 +12,7 @@ from contextlib import suppress
 from itertools import chain, islice
 
 from dscheck.traces.errors import PipeNotKept, TraceError
-from dscheck.traces.logs.meaning.entries import LogEntry, all_lines
+from dscheck.traces.logs.meaning.entries import Line, LogEntry, all_lines
 from dscheck.traces.logs.readers import EXPORTS, choose
 from dscheck.traces.logs.readers.exports.documents import BATCH
 from dscheck.traces.logs.readers.log_formats import LOG_FORMATS, entry_reader
@@ -27,20 +32,19 @@ def entries_at(
     """Return the entry at each line that has exactly one. There are none if the file is no longer readable.
 
     Args:
-        formats: those of all files of its run.
+        formats: those of all files of its run. If there are several, that of this file is detected again.
     """
     try:
         source = open_source(file)
-        form = min(formats) if len(formats) == 1 else choose(source, None, options)[0].name
+        if len(formats) == 1:
+            (form,) = formats
+        else:
+            form = choose(source, None, options)[0].name
         if form not in LOG_FORMATS:
             return {}
         if _is_document(source, form):
             return _entries_of_document(source, form, options, lines)
-        nearby = {near for line in lines for near in range(max(1, line - _CONTEXT), line + 1)}
-        excerpt = dict(_excerpt(source.line_blocks("backslashreplace"), nearby))
-        wanted = {at: line for at, line in enumerate(excerpt, 1) if line in lines}
-        entries = _entries(source_of("\n".join(excerpt.values()) + "\n", str(file)), form, options, wanted)
-        return {wanted[at]: entry for at, entry in entries.items()}
+        return _entries_of_lines(source, str(file), form, options, lines)
     except (TraceError, PipeNotKept):
         return {}
 
@@ -83,6 +87,17 @@ def _is_document(source: Source, form: str) -> bool:
     return form == "json" or starts_array_of_objects(source.head)
 
 
+def _entries_of_lines(
+    source: Source, name: str, form: str, options: ReadOptions, lines: Collection[int]
+) -> dict[int, LogEntry]:
+    """Parse an excerpt of some lines and those just before them. It has its own line numbers, called positions."""
+    nearby = {near for number in lines for near in range(max(1, number - _CONTEXT), number + 1)}
+    texts = dict(_excerpt(source.line_blocks("backslashreplace"), nearby))
+    number_at = {position: number for position, number in enumerate(texts, 1) if number in lines}
+    excerpt = source_of("\n".join(texts.values()) + "\n", name)
+    return {number_at[position]: entry for position, entry in _entries(excerpt, form, options, number_at).items()}
+
+
 def _entries_of_document(
     source: Source, form: str, options: ReadOptions, lines: Collection[int]
 ) -> dict[int, LogEntry]:
@@ -95,17 +110,18 @@ def _entries_of_document(
             return _entries(Source(source.name, (one.data for one in start)), form, options, lines)
         start.append(block)
         size += len(block.data)
-    spans = {line: range(line, line + _MAX_RECORD_LINES) for line in lines}
-    ends = (span for line, span in spans.items() if line + 1 not in spans)
+    spans = {number: range(number, number + _MAX_RECORD_LINES) for number in lines}
+    # Of consecutive lines, only the last needs its span. Together with the lines themselves, it covers the others.
+    ends = (span for number, span in spans.items() if number + 1 not in spans)
     texts = dict(_excerpt(chain(start, blocks), {*lines, *chain.from_iterable(ends)}))
     entries = {}
-    for line, span in spans.items():
-        if texts.get(line, "").strip() != "{":
+    for first, span in spans.items():
+        if texts.get(first, "").strip() != "{":
             continue
         with suppress(ValueError, TraceError):  # The record is too long, or needs the objects around it.
             record, _ = json.JSONDecoder().raw_decode("".join(texts.get(number, "") for number in span).lstrip())
             if alone := _entries(source_of(json.dumps([record]), source.name), form, options, (1,)):
-                entries[line] = alone[1]
+                entries[first] = alone[1]
     return entries
 
 
@@ -124,11 +140,14 @@ def _excerpt(blocks: Iterable[LineBlock], lines: Collection[int]) -> Iterator[tu
 
 
 def _entries(source: Source, form: str, options: ReadOptions, lines: Collection[int]) -> dict[int, LogEntry]:
+    """Parse a whole source, and return the entries at some line numbers. A line with several entries is omitted."""
     reader = entry_reader(source, form, options, SkippedLines(source.name, permitted=True))
-    reader.go.expose(["Action"])  # A rule may cite a record of `go test -json` that prints nothing, such as `fail`.
-    found = defaultdict(list)
+    # The reader drops the records of `go test -json` that print nothing, such as `fail`, but a rule may cite one.
+    reader.go.expose(["Action"])
+    found: defaultdict[int, list[Line]] = defaultdict(list)
     for line in reader.lines(all_lines):
-        if line[0] in lines:
-            found[line[0]].append(line)
+        number, *_ = line
+        if number in lines:
+            found[number].append(line)
     entries = {number: reader.entry(own[0]) for number, own in found.items() if len(own) == 1}
     return {number: entry for number, entry in entries.items() if entry is not None}
