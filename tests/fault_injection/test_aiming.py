@@ -96,6 +96,13 @@ def test_two_faults_meet_if_max_down_allows_it(simulation):
     assert min(waits) < 0 < max(waits) < 0.05
 
 
+def test_second_fault_may_come_at_any_time_of_a_slow_start(simulation):
+    faults = {"kinds": ["restart"], "count": 12, "max_down": 2, "after": []}
+    _, injected = simulation(["works; sleep 2; ready"] * 3, faults).perform()
+    waits = [second.start - first.end for first, second in pairwise(injected)][::2]
+    assert 0.5 < max(waits) < 2.05
+
+
 @pytest.mark.parametrize(
     ("node", "outcome", "violated"),
     [

@@ -22,12 +22,14 @@ from random import Random
 
 from dscheck.base.record import mutable
 from dscheck.fault_injection.fault import Hit
-from dscheck.fault_injection.faults.schedule import PlannedFault
+from dscheck.fault_injection.faults.schedule import Overlap, PlannedFault
 from dscheck.fault_injection.messages import Failure, Job, RunEnded, Symptom
 from dscheck.fault_injection.output.excerpts import last_lines
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome
+
+_RECOVERY_LENGTH = 0.2  # times `length`: the assumed duration of a recovery that needs no start
 
 
 @mutable
@@ -224,8 +226,7 @@ class Injector:
     def _delay(self, fault: PlannedFault) -> None:
         """Let the time pass that precedes the wait for a fault's trigger."""
         if fault.overlap is not None and self._injections:
-            elapsed = (self._cluster.log.now() - self._injections[-1].line.time) / MICROSECONDS
-            self._wait(lambda: False, fault.overlap - elapsed)
+            self._await_overlap(fault.overlap, self._injections[-1])
             return
         text = fault.trigger
         if isinstance(text, str) and not self._triggers.was_printed(text):  # It may be printed only once.
@@ -234,6 +235,19 @@ class Injector:
         if isinstance(text, str) and not self._injections:
             # The victim may not have had its turn yet. Another node's line would then trigger the fault.
             self._wait(lambda: self._triggers.least_hit(text, fault.victims), self._settings.gap)
+
+    def _await_overlap(self, overlap: Overlap, previous: _Injection) -> None:
+        """Wait for a moment of the previous fault or its recovery. A start is expected to take as long as the last."""
+        hit = previous.hit
+        duration = hit.seconds or 0
+        offset = overlap.share * duration
+        if overlap.is_in_recovery:
+            recovery = _RECOVERY_LENGTH * self._settings.length
+            if hit.kind.restarts:
+                recovery = self._cluster.startup_seconds.get(hit.victims[0], recovery)
+            offset = duration + overlap.share * recovery
+        elapsed = (self._cluster.log.now() - previous.line.time) / MICROSECONDS
+        self._wait(lambda: False, offset - elapsed)
 
     def _await_trigger(self, fault: PlannedFault) -> tuple[str | None, str | None]:
         """Choose an entry of `after`, and wait until it is printed: for at most `gap`, or `patience` if it is scripted.

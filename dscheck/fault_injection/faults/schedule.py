@@ -38,8 +38,15 @@ _SEEDS_PER_EARLY_START = 4
 _EARLY_SEED = 3  # It is among the three of a sweep.
 _LEADER_SHARE = 1 / 3
 _RECOVERY_SHARE = 0.5  # of the overlapping faults
-_RECOVERY_LENGTH = 0.2  # times `length`: the latest start of such a fault, after the end of the previous one
 _Item = TypeVar("_Item")
+
+
+@record
+class Overlap:
+    """When a fault begins: after a `share`, from 0 to below 1, of the previous fault or of its victim's recovery."""
+
+    is_in_recovery: bool
+    share: float
 
 
 @record
@@ -57,7 +64,7 @@ class PlannedFault:
         verifies_before: an interim verification precedes it.
         rank: if a leader is known, the position of the victim in the list of the leader and then the run file's other
             `victims`. It is None if the leader plays no role.
-        overlap: if not None, it begins this many seconds after the previous fault began, without `delay` or `trigger`.
+        overlap: if not None, this is its moment, in place of `delay` and `trigger`.
     """
 
     kind: Kind
@@ -68,7 +75,7 @@ class PlannedFault:
     seed: str
     verifies_before: bool = False
     rank: int | None = None
-    overlap: float | None = None
+    overlap: Overlap | None = None
 
 
 def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) -> list[PlannedFault]:
@@ -87,7 +94,7 @@ def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) ->
         for position in _interim_positions(plan, seed):
             plan[position] = replace(plan[position], verifies_before=True)
     if settings.max_down > 1 and not settings.script:
-        return _in_pairs(plan, settings.length, seed)
+        return _in_pairs(plan, seed)
     return plan
 
 
@@ -149,7 +156,7 @@ def _with_victims(
     return aimed
 
 
-def _in_pairs(plan: list[PlannedFault], length: float, seed: int) -> list[PlannedFault]:
+def _in_pairs(plan: list[PlannedFault], seed: int) -> list[PlannedFault]:
     """Let every second fault begin during the previous one, or just after its end, while its victim recovers."""
     random = Random(f"{seed} overlapping")  # noqa: S311 - it must be repeatable
     paired = plan[:1]
@@ -158,11 +165,9 @@ def _in_pairs(plan: list[PlannedFault], length: float, seed: int) -> list[Planne
         if previous.seconds is None or previous.overlap is not None or fault.verifies_before:
             paired.append(fault)
             continue
-        if random.random() < _RECOVERY_SHARE:
-            # The time that a recovery takes is unknown, so short waits are drawn more often.
-            overlap = previous.seconds + _RECOVERY_LENGTH * length * random.random() ** 2
-        else:
-            overlap = random.uniform(0, previous.seconds)
+        # A restart may take no time, so that only its recovery can be met.
+        is_in_recovery = random.random() < _RECOVERY_SHARE or not previous.seconds
+        overlap = Overlap(is_in_recovery, random.random())
         paired.append(replace(fault, overlap=overlap, trigger=None))
     return paired
 

@@ -69,6 +69,7 @@ class Cluster:
     Attributes:
         running: the processes that have been started and not ended, including paused ones.
         readiness: how each of them last became ready.
+        startup_seconds: how long that took, from its start.
         while_waiting: is called whenever the run waits and checks its processes. It may raise `RunEnded`.
         seen: what the output has shown so far, such as which nodes are ready.
         own_faults: runs the shell commands of the faults that the run file defines.
@@ -99,6 +100,8 @@ class Cluster:
         self.seen = Observations(config, log.withdraw)
         self.running: dict[str, Session] = {}
         self.readiness: dict[str, Readiness] = {}
+        self.startup_seconds: dict[str, float] = {}
+        self._start_times: dict[str, float] = {}
         self.own_faults = OwnFaults(config, self, guard)
         self.while_waiting: Callable[[], None] = lambda: None
         for name in self._commands:
@@ -145,6 +148,7 @@ class Cluster:
             output = self.output.writer.fileno()
             session = Session(launch.command, folder, launch.variables, stdin, output, launch.preparations)
         self.running[name] = session
+        self._start_times[name] = time.monotonic()
         self.output.sessions |= {session.id: name, session.keeper: name}
 
     def _open_stdin(self, folder: Path) -> int:
@@ -238,8 +242,13 @@ class Cluster:
             was_ready = line.name in self.seen.ready
             self.seen.add(line)
             if not was_ready and line.name in self.seen.ready:
-                self.readiness[line.name] = Readiness(_current_tick(), self.output.last_writer)
+                self._note_readiness(line.name, self.output.last_writer)
             self._last_line_times[line.name] = max(line.time, self._last_line_times.get(line.name, 0))
+
+    def _note_readiness(self, name: str, printer: int = 0) -> None:
+        self.readiness[name] = Readiness(_current_tick(), printer)
+        if name in self._start_times:  # A line may come from an unknown writer.
+            self.startup_seconds[name] = time.monotonic() - self._start_times[name]
 
     # --- Waiting ---
 
@@ -283,7 +292,7 @@ class Cluster:
             port = config.workload.ports.get(node)
             if port is None or port in linux.awaiting_ports(self.running[node].keeper):
                 self.seen.ready.add(node)
-                self.readiness[node] = Readiness(_current_tick())
+                self._note_readiness(node)
 
     def _check_processes(self) -> None:
         """Raise `RunEnded` if a process has printed the forbidden line `fail_on`, or has exited although it may not."""

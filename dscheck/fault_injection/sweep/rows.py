@@ -9,8 +9,8 @@ with `dscheck run --set`. The first row has no faults. Then each kind of fault h
 
 Two further rows depend on the results of those, and are planned afterwards:
 
-    long delay    faults.kinds=delay  faults.length=5s  faults.count=4     if `delay` has had an effect
-    two at once   faults.kinds=pause,restart  faults.max_down=2            with the temporary kinds that were survived
+    long delay    faults.kinds=delay  faults.length=5s  faults.count=4         if `delay` has had an effect
+    two at once   faults.kinds=pause,restart  faults.max_down=2  faults.count=24  of the kinds that were survived
 
 A `script` in the run file has a row too. With `--vary KEY=VALUES`, the rows after the first are the combinations
 of those values instead.
@@ -108,7 +108,7 @@ def plan_further_rows(config: RunConfig, results: Sequence[SurvivalRow]) -> Iter
     names = [kind.name for kind in survived if kind.end and not kind.hits_all]
     has_two_victims = len(faults.victims) > 1 or bool(faults.script)  # These rows do not have the script's victims.
     if names and len(config.nodes) >= _MIN_NODES_FOR_TWO and has_two_victims:
-        count = max(2, _drawn_count(faults))
+        count = 2 * _drawn_count(faults)  # as many pairs as other rows have faults
         yield PlannedRow("two at once", {KINDS: ",".join(names), "faults.max_down": "2", COUNT: str(count)})
 
 
