@@ -68,7 +68,7 @@ PLAIN = {
         "<test> and <test>",
         "<test> or <test>",
         "<bool>",
-        "<int>",
+        "n - <int>",
         "<list>",
         "<set>",
         "<bag>",
