@@ -28,7 +28,7 @@ def result_of(text):
 )
 def test_a_rounded_duration_without_units_is_an_assumption(members, percent):
     constants = f"const PERCENT = {percent}\nconst LEASE = PERCENT / 100 * 50 + 1\nconst WAITS = [LEASE]\n"
-    process = f"process A:; {members}; on timeout t: assert 3 / 2 == 1".replace("; ", "\n    ")
+    process = f"process A:; {members}; on timeout t: assert 3 / 2 > 0".replace("; ", "\n    ")
     result = result_of(f"{constants}{process}\ncheck c: expect holds")
     rounded = [text for text in result.assumptions if "rounded" in text]
     assert rounded == ["`PERCENT / 100` is rounded down to 0"] * (percent == 95)
