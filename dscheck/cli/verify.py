@@ -184,6 +184,12 @@ _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
         "--timeout": "Limits",
         "--format": "Output",
     },
+    common=("--checks", "--field", "--word", "--rules", "--spec", "--strict", "--output"),
+    synopsis="""
+        TRACE is a file or a directory of JSON, CSV or key=value records. Events such as lock_acquired and
+        became_leader, and Lamport or vector clocks, are recognized without options. The check for happens-before is
+        `causality`. For prose logs, see `dscheck docs rules`.
+    """,
 )
 @click.argument("traces", nargs=-1, metavar="TRACE...", type=click.Path())
 @with_options(
@@ -201,17 +207,19 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
     \b
     Examples:
       dscheck examples --all
+      dscheck verify traces/plain/lock_faulty.jsonl
+      dscheck verify traces/plain/clock_healthy.log --checks causality
       dscheck verify traces/logs/per_node/
       dscheck verify traces/rules/jobs.log --rules traces/rules/jobs.dsc
-      dscheck verify traces/logs/states.log --mapping traces/logs/states.map
       dscheck verify traces/lock_run.jsonl --spec specs/centralized_lock.dsc
 
     \b
     You have                                 Use
+    events such as lock_acquired or send     no option
     a question of your own                   --rules, with a `rule`
     prose about locks, leaders or messages   --rules, with `event ... as`
     fields such as role=leader or hold=true  no option
-    fields with other names                  --mapping
+    fields with other names                  --field and --word, or --mapping
     calls and their results                  no option
     In the manual, start with `dscheck docs validate-logs`.
 
@@ -222,8 +230,8 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
     50ms, or an integer in the time unit of the trace.
 
     \b
-    Exit codes: 0 all traces accepted, 1 a trace rejected, 2 invalid file or option,
-    3 unknown, 4 internal error, 130 interrupted.
+    Exit codes: 0 all traces accepted, 1 a trace rejected,
+    2 invalid file or option, 3 unknown, 4 internal error, 130 interrupted.
     """
     if not traces:
         raise click.UsageError("no trace was given; name a file, a directory, or - for standard input")

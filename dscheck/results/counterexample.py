@@ -253,12 +253,14 @@ class Contrast:
     Attributes:
         check: the name of that check. It need not have run, so its constants need not be a repair.
         constants: the values that are taken from it, as strings.
-        differences: the first steps that differ, up to one that cannot happen.
+        differences: some steps that differ: the first ones, and those nearest to the violation.
+        omitted: the number of other steps that differ.
     """
 
     check: str
     constants: Mapping[str, str]
     differences: tuple[Difference, ...]
+    omitted: int = 0
 
     @property
     def settings(self) -> str:

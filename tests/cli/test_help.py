@@ -18,7 +18,7 @@ EXIT_CODES = {
     "dscheck check specs/mutex.dsc": 1,
     "dscheck check paxos.dsc::two --checkpoint saved --max-depth 5": 3,
     "dscheck verify traces/rules/jobs.log --rules traces/rules/jobs.dsc": 1,
-    "dscheck verify traces/logs/states.log --mapping traces/logs/states.map": 1,
+    "dscheck verify traces/plain/lock_faulty.jsonl": 1,
     "BUG=1 dscheck run lock_run/lock.run.toml --keep runs": 1,
 }
 MARKS = {"run": [pytest.mark.slow, needs_linux]}  # Each of its runs takes half a minute.
@@ -74,12 +74,12 @@ def test_examples_run_in_an_empty_folder(command, tmp_path, monkeypatch):
         assert result.returncode == EXIT_CODES.get(example, 0), example + result.stdout + result.stderr
 
 
-@pytest.mark.parametrize("name", ["check", "sweep", "run"])
+@pytest.mark.parametrize("name", ["check", "verify", "sweep", "run"])
 def test_the_short_help_has_examples_and_fits_in_fifty_lines(dscheck, name):
     code, short, _ = dscheck(name, "-h")
     assert code == 0
     assert len(short.splitlines()) <= 50
     assert "Examples:" in short
-    assert "--timeout" in short
+    assert "--output" in short
     assert "--format" not in short
     assert "--format" in dscheck(name, "--help")[1]

@@ -58,8 +58,8 @@ def test_accepted(trace, dscheck):
     code, out, err = dscheck("verify", trace(CLOCKS))
     assert (code, err) == (0, "")
     assert out.startswith("run.jsonl  native, 2 events of 2 nodes\naccepted  causality  ")
-    assert "not asked" not in out
-    assert "not asked  delivery: " in dscheck("verify", "run.jsonl", "-v")[1]
+    assert "skipped" not in out
+    assert "delivery: " in dscheck("verify", "run.jsonl", "-v")[1]
     assert out.endswith("\n1 trace: 1 accepted\n")
 
 
@@ -94,7 +94,7 @@ def test_only_selected_checks_run(trace, dscheck):
 
 def test_skipped_checks_give_a_reason(trace, dscheck):
     out = dscheck("verify", trace(CLOCKS), "-v")[1]
-    assert "not asked  single-leader: the trace records no roles" in out
+    assert "single-leader: the trace records no roles" in out
     assert 'format    native, since the first line says "format": "dscheck-trace/1"' in out
 
 
@@ -175,7 +175,7 @@ def test_clock_assumptions(trace, dscheck):
     ]
     name = trace(events, order="per-node")
     code, out, _ = dscheck("verify", name, "-v")
-    assert "not asked  clock-bounds: the clocks have no known bounds" in out
+    assert "clock-bounds: the clocks have no known bounds" in out
     assert code == 3
     assert dscheck("verify", name, "--skew", "5")[0] == 0
     assert dscheck("verify", name, "--skew", "4")[0] == 1
@@ -458,3 +458,12 @@ def test_the_assumptions_of_an_acceptance_are_never_cut(trace):
 def test_output_into_a_searched_directory_is_not_counted(trace, dscheck):
     trace(CLOCKS)
     assert dscheck("verify", ".", "-o", "out.txt") == (0, "", "1 trace: 1 accepted; written to out.txt\n")
+
+
+@pytest.mark.parametrize("rules", [(), ("--rules", "rules.dsc")])
+def test_check_with_the_name_of_a_built_in_check_points_to_checks(dscheck, tmp_path, monkeypatch, rules):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "app.log").write_text("node=a role=leader term=1 started\n", encoding="utf-8")
+    (tmp_path / "rules.dsc").write_text('event up = "started"\nrule once: count(e in up) == 1\n', encoding="utf-8")
+    _, out, _ = dscheck("verify", "app.log", "--check", "causality", *rules)
+    assert "--checks causality" in " ".join(out.split())

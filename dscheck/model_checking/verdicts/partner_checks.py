@@ -63,7 +63,7 @@ def _contrast(check: ViolatedCheck, violation: Violation) -> Contrast | None:
         if comparison.differences and _is_relevant(check.plan, partner, comparison):
             constants = {name: variant.settings[name] for name in _adopted_constants(check.plan, partner)}
             shown = comparison.most_telling(_MAX_DIFFERENCES)
-            return Contrast(partner.name, constants, shown)
+            return Contrast(partner.name, constants, shown, len(comparison.differences) - len(shown))
     return None
 
 

@@ -3,6 +3,7 @@
 import re
 
 from dscheck.base.source import on_one_line
+from dscheck.base.wording import counted
 from dscheck.results.counterexample import Contrast, Reason
 
 _LOCATED = re.compile(r":(?P<line>\d+) (?P<text>.*)", re.DOTALL)  # A reason that begins with its source line.
@@ -29,5 +30,7 @@ def reason_text(reason: Reason) -> str:
 
 def contrast_reason(contrast: Contrast) -> Reason:
     """Return the constants of a contrast, with its differences below them."""
-    texts = (f"step {one.step or '0 (the start)'} {one.text}" for one in contrast.differences)
+    texts = [f"step {one.step or '0 (the start)'} {one.text}" for one in contrast.differences]
+    if contrast.omitted:
+        texts.append(counted(contrast.omitted, "other step differs", "other steps differ") + " too")
     return Reason(f"{contrast.settings}, as in check {contrast.check}", "", tuple(Reason(text, "") for text in texts))

@@ -19,7 +19,7 @@ from dscheck.traces.causality.broadcasts import with_one_clock_per_broadcast
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
-from dscheck.traces.checks import CONFORMANCE, checks_for, chosen_checks, replicated_log, single_leader
+from dscheck.traces.checks import CONFORMANCE, NAMES, checks_for, chosen_checks, replicated_log, single_leader
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.evidence import skipped_field_notes, tied_operation_notes, untested_notes
@@ -132,6 +132,9 @@ class Decider:
             result, declarations = self._by_declarations(self._rules, trace, file)
         else:
             result = self._by_rules(self._rules, trace, file)
+            if self._options.spec is None and (name := self._options.spec_check) in NAMES:
+                note = f"--check has no effect without a spec. To run that built-in check, write --checks {name}."
+                result = replace(result, notes=(*result.notes, note))
         case = RunCase(trace, self._rules, declarations, file, self._options, partial(self._by_timestamps, trace, file))
         result = reviews.reviewed(result, reviews.OF_A_RUN, case)
         if result.outcome is TraceOutcome.REJECTED and self._options.context and trace.events:
@@ -182,7 +185,10 @@ class Decider:
         trace = run.history
         if options.spec_check is not None and not run.has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"
-            self._supervisor.errors.append(Unreadable(file, 0, message, "to select trace checks, use --checks"))
+            remedy = "to select trace checks, use --checks"
+            if options.spec_check in NAMES:
+                remedy += f" {options.spec_check}"
+            self._supervisor.errors.append(Unreadable(file, 0, message, remedy))
         required = (*options.checks, *checks_implied_by_options(trace, options))
         if self._checks_conformance and run.spec not in (None, run.model):
             required = (*required, CONFORMANCE)

@@ -120,7 +120,7 @@ CASES = {
     "bounded_timer": (VIEWS.format(last=2, following="view + 1"), "MET", "restart"),
     "endless_timer": (VIEWS.format(last=2, following="1 - view"), "Node.patience restarts itself", "may restart"),
     "large_timer": (VIEWS.format(last=2000, following="view + 1"), "may restart itself", "restarts itself"),
-    "contrast": (EPOCHS, r"step 5 .*does not set lost", "step 2 sets"),
+    "contrast": (EPOCHS, r"step 5 .*does not set lost[\s\S]*4 other steps differ", "step 2 sets"),
     "empty_count": (SHORT, r"false for f = Follower\[0\][\s\S]*Leader.commit += 2", r"f = Follower\[1\]"),
     "unexpected_after_scenario": (
         SHORT + FROM_SCENARIO.format("holds"),
