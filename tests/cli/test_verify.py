@@ -346,7 +346,7 @@ def test_report_is_written_to_a_file(trace, dscheck):
         (["run.jsonl", "--model", "regster"], "there is no model 'regster'"),
         (["run.jsonl", "--mapping", "gone.map"], "cannot read gone.map: no such file or directory"),
         (["run.jsonl", "--skew", "-1"], "'-1' is not a duration"),
-        (["run.jsonl", "--node", "n1"], "does not have the form WORD=NAME"),
+        (["run.jsonl", "--node", "n1"], "does not have the form NODE=PROCESS"),
         (["run.jsonl", "--delivery", "late"], "'late'"),
         (["run.jsonl", "--timeout", "0"], "0.0 is not a positive, finite number of seconds"),
         (["run.jsonl", "-o", "nowhere/x"], "cannot write to nowhere/x"),
