@@ -39,9 +39,8 @@ def _followed_by(loop: syntax.For, otherwise: syntax.Block, environment: Environ
 
     def flagged(block: syntax.Block) -> syntax.Block:
         statements: list[syntax.Statement] = []
-        node: syntax.Statement | syntax.Jump
         for node in block:
-            if node == syntax.Break():
+            if isinstance(node, syntax.Break):
                 span = node.span
                 breaks.append(syntax.Break(span=span))
                 is_left = syntax.Assign(syntax.Name(flag, span=span), "=", syntax.Name("true", span=span), span=span)

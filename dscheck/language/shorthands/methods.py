@@ -79,8 +79,10 @@ class Mutation:
             return None
         # Only a `let` may choose among the ties of `min` and `max`.
         arguments = tuple(self._taken(one) if _is_extreme(one) else one for one in arguments)
-        rewrites = {"list": self._on_list, "set": self._on_set, "map": self._on_map}
-        return rewrites.get(self._kind, self._toggle)(arguments)
+        if self._kind in ("Boolean", "number"):
+            self._toggle(arguments)
+            return None
+        return {"list": self._on_list, "set": self._on_set, "map": self._on_map}[self._kind](arguments)
 
     def _on_list(self, arguments: _Arguments) -> syntax.Expression | None:
         span = self._span
@@ -211,7 +213,7 @@ class Mutation:
         # Measuring slices leaves negative, omitted and excessive bounds to their typing rule.
         from_start = syntax.builtin_call("len", copied(replace(part, high=None)), span=span)
         start = self._taken(self._binary("-", self._length(), from_start))
-        pieces = [syntax.Slice(self._whole(), None, start, span=span), *value]
+        pieces: list[syntax.Expression] = [syntax.Slice(self._whole(), None, start, span=span), *value]
         if part.high is not None:
             stop = self._taken(self._binary("+", copied(start), syntax.builtin_call("len", part, span=span)))
             pieces.append(syntax.Slice(self._whole(), stop, None, span=span))

@@ -115,7 +115,7 @@ class _Local:
 
     def _first_unassigned_use(self, block: _Statements) -> syntax.Name | None:
         """Return the first use that needs the value from before a block."""
-        previous = None
+        previous: object = None
         for node in syntax.single_statements(tuple(block)):
             blocks: list[syntax.Block] = []
             evaluated: object = node

@@ -175,7 +175,7 @@ class _Analysis:
                     other = syntax.Index(base, key, span=other.span)
             case syntax.IfElse(then, _, default) if not any(shares_of(default, tables, bound)):
                 other = then
-        root = other
+        root: syntax.Expression = other
         while isinstance(root, syntax.Index | syntax.Attribute):
             root = root.base
         has_call = any(map(_may_read_state, walk(other)))
@@ -268,7 +268,9 @@ class _Analysis:
         """Say how to keep Python's meaning. A copy is no fix, since it drops the change that Python makes."""
         text = self._ctx.text
         match self._entries.get(link):
-            case syntax.Index(base, syntax.Name(name) as key) if text(key) != name:  # as in `for v in m.values():`
+            case syntax.Index(base, syntax.Name(name) as hidden) if (
+                text(hidden) != name
+            ):  # as in `for v in m.values():`
                 return f"loop over the keys, `for k in {text(base)}:`, and change `{text(base)}[k]` itself"
             case syntax.Index(base, key):
                 entry = f"{text(base)}[{text(key)}]"

@@ -57,7 +57,7 @@ def infer_binary(ctx: Context, node: syntax.Binary, expected: Type | None) -> Ty
                 left = left.left
             # Outside a condition, Python's `a or b` would be one of its operands, and not a Boolean.
             is_value = node.operator in {"and", "or"} and expected is not CONDITION
-            operands = [left, *reversed(spine)]
+            operands: list[syntax.Expression] = [left, *reversed(spine)]
             for operand in operands:
                 if is_value:
                     _check_boolean_operand(ctx, operand, node)

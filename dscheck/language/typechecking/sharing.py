@@ -89,8 +89,8 @@ def shares_of(node: syntax.Expression, tables: Tables, bound: Bindings) -> Itera
         ):
             yield from entries_of(base, tables, bound)
             yield from (share for other in others for share in shares_of(other, tables, bound))
-        case syntax.Call(syntax.Identifier("next"), (generator, default)):
-            yield from entries_of(generator, tables, bound)
+        case syntax.Call(syntax.Identifier("next"), (matches, default)):
+            yield from entries_of(matches, tables, bound)
             yield from shares_of(default, tables, bound)
         case syntax.Call(syntax.Identifier("min" | "max")):
             for operand in _operands(node):

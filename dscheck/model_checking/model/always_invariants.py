@@ -23,7 +23,7 @@ from dscheck.language.types import Bool
 
 def with_always_as_invariants(checked: CheckedSpec) -> CheckedSpec:
     """Return the spec with an invariant in place of each temporal formula that is equivalent to one."""
-    invariants = {}
+    invariants: dict[str, syntax.Property] = {}
     for name, item in checked.properties.items():
         if isinstance(item, syntax.TemporalProperty):
             formula = item.condition

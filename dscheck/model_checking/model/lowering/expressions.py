@@ -209,7 +209,7 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
             return as_computed(lowering.function_body(lowering, expression, scope), Span(span.start, span.start))
         case (
             syntax.Text() | syntax.Decimal() | syntax.Quantity() | syntax.Placeholder()
-            | syntax.EventQuantifier() | syntax.NamedArgument()
+            | syntax.EventQuantifier() | syntax.NamedArgument() | syntax.Starred()
             | syntax.Temporal() | syntax.MemberCall() | syntax.Lambda() | syntax.SortKey() | syntax.ClampedSlice()
         ):  # fmt: skip
             raise AssertionError(f"the type checker allows no {type(expression).__name__} here")
