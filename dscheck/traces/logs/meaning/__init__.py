@@ -16,6 +16,11 @@ For rules, templates replace steps 4 and 5, and `detection.writers` applies step
 `plans` repeats what steps 3 to 5 decided for it. `readers.text_log` replaces step 3 by a regular expression, which
 a named mapping in `mapping/systems` may supply.
 
+In a long log, most lines differ from an earlier one only in numbers and ids. `shape_plans` learns from the general
+reader where such lines have their parts, in any layout. `shaped_blocks` then gives rules their columns, and
+`readers.mapped.copied_events` gives the built-in checks theirs. For rules, `plain_lines` and `entry_blocks` read text
+and JSON whose words vary too.
+
 | A new logger's | goes in |
 |---|---|
 | prefix from a collector | `log_lines.split_prefix` |

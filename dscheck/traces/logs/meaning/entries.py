@@ -367,6 +367,10 @@ class EntryReader:
         """Return whether any line may continue a traceback or a split line."""
         return self._stack_traces.is_open() or self._skipped.awaits_part()
 
+    def holds_damaged_line(self) -> bool:
+        """Return whether the next line will show that a damaged one is not the last."""
+        return self._damaged is not None
+
     def lines(self, select: Selection) -> Iterator[Line]:
         """Yield the lines, except blank ones and stack frames. `select` filters them, except in an export or array."""
         first_part = LinePart.FIRST

@@ -148,6 +148,7 @@ class Guards:
         self._skipped = skipped
         self._is_service_log = is_service_log
         self._ambiguities = _Ambiguities(mapping, spellings, has_spec=skipped.has_spec)
+        self.claim_count = 0
         self._claims = _LeaderClaims()
         self._pending_claims: list[_Claim] = []  # These wait until the key of the node is known.
         self._claims_in_prose: list[_Claim] = []  # These wait until the containers with events are known.
@@ -163,6 +164,7 @@ class Guards:
         place, logged, native = entry
         whole = uninterpreted_text(logged, (FILE,))
         if words := leader_claim(whole, native):
+            self.claim_count += 1
             is_deferred = CONTAINER in logged and is_prose(whole)
             claims = self._claims_in_prose if is_deferred else self._pending_claims
             claims.append(_Claim(place, role_count, words, logged, native))
@@ -229,6 +231,17 @@ class Guards:
                 node_key = next((key for key in self._shared_keys if logged.get(key) == native["node"]), node_key)
             if problem := self.writers.problem(logged, native, node_key, place):
                 self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
+
+    def may_skip_copies(self, entry: Entry) -> bool:
+        """Return whether events that differ from an undoubted one only in their data need no guard but `add_role`."""
+        logged = entry.logged
+        has_two_results = "value" in logged and "result" in logged
+        compares_terms = _has_other_term(logged) or not logged.keys().isdisjoint(("Term", "TERM"))
+        return not (has_two_results or compares_terms or self.writers.has_processes)
+
+    def add_role(self, native: Mapping[str, Any]) -> None:
+        """Take note of an event with a role that `check_node` does not see."""
+        self._claims.add_event(native)
 
     def settle_claims(self, node_key: str, unrelated: Container[str]) -> tuple[tuple[Place, str], ...]:
         """Doubt each claim to lead that no event confirms.
@@ -534,7 +547,11 @@ def _depends_on_data(logged: Mapping[str, Any], native: Mapping[str, Any]) -> bo
         return True
     if isinstance(logged, LogRecord) and any(logged.following.values()):
         return True
-    # A leader's term is compared with the others in its line.
+    return _has_other_term(logged)
+
+
+def _has_other_term(logged: Mapping[str, Any]) -> bool:
+    """Return whether a record has more than `term`, with which that of a leader is compared."""
     other_keys = (key for key in logged if key != "term" and normalized(key) in _TERM_KEYS)
     return any(other_keys) or _TERM_WON.search(message_text(logged)) is not None
 
@@ -629,6 +646,11 @@ class _NodeWriters:
             f"is from process {pid}, but process {other} also writes as the node {node}; if they are different "
             f"nodes, {remedy}"
         )
+
+    @property
+    def has_processes(self) -> bool:
+        """Whether the order of the processes of some node is being watched."""
+        return bool(self._processes)
 
     def processes(self) -> frozenset[tuple[str, str]]:
         """Return each pair of a node and the id of one of its processes."""

@@ -6,12 +6,13 @@ lines and the start-up lines of each node.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import compress, filterfalse, islice
 from string import ascii_letters, digits
 
 from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.logs.meaning.detection.log_fields import resembles_time
 from dscheck.traces.logs.meaning.node_logs import FirstLines
 from dscheck.traces.logs.meaning.relevance import Relevance
@@ -55,8 +56,12 @@ class Prefilter:
         self._layouts: Counter[bytes] = Counter()
         self._samples_left = _MAX_SAMPLES if self._thresholds.samples else 0
 
-    def lines(self, blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
-        """Yield the selected lines with their numbers."""
+    def lines(self, blocks: Iterable[LineBlock], alike: Sequence[Numbers] = ()) -> Iterator[tuple[int, str]]:
+        """Yield the selected lines with their numbers.
+
+        Args:
+            alike: for a single block, groups of lines with the same words and punctuation, by their indices.
+        """
         for whole in blocks:
             unfiltered = self._thresholds.lines - whole.first_line + 1
             if unfiltered >= whole.line_count or self._relevance is None:
@@ -66,7 +71,7 @@ class Prefilter:
             yield from head.lines()
             lines = block.data.decode().split("\n")[:-1]
             at = count = first = 0
-            for selected in self._selected(block.data, lines, self._relevance):
+            for selected in self._selected(block.data, lines, self._relevance, () if head.line_count else alike):
                 while at < selected and self._needs_next_line():
                     yield block.first_line + at, lines[at]
                     at += 1
@@ -81,21 +86,24 @@ class Prefilter:
     def _relevance(self) -> Relevance | None:
         return self._derive()
 
-    def _selected(self, data: bytes, lines: list[str], relevance: Relevance) -> list[int]:
+    def _selected(self, data: bytes, lines: list[str], relevance: Relevance, alike: Sequence[Numbers]) -> list[int]:
         """Return the indices of the lines to read, in order. The last line is always among them."""
-        index = WordIndex(data)
-        selected = {*index.selected(relevance.always, range(len(lines))), *self._samples(data), len(lines) - 1}
-        selected.update(self._first_lines.select(data))
-        selected.update(at for at in index.selected(_START_WORDS, range(len(lines))) if START_UP.search(lines[at]))
-        selected.update(_with_hidden_words(data, lines, enters_strings=relevance.enters_strings))
-        for at in [at for at in selected if "repeated" in lines[at] and repeats_previous_line(lines[at])]:
-            selected.update(_up_to_previous_of_container(lines, at))
-        others = list(filterfalse(selected.__contains__, range(len(lines))))
-        conditions = [set(index.selected(query, others)).__contains__ for query in relevance.conditions]
-        are_plain = map(relevance.is_plain, map(lines.__getitem__, others), *(map(one, others) for one in conditions))
-        plain = list(compress(others, are_plain))[::-1]
-        if len(plain) < len(others):
-            selected.update(set(others).difference(plain))
+        models = np.arange(len(lines))  # the line that is examined for each
+        for indices in alike:
+            later = indices[self._thresholds.samples :]
+            models[later] = later[:1]
+        examined, position = np.unique(models, return_inverse=True)
+        texts = list(map(lines.__getitem__, examined.tolist()))
+        joined = "\n".join((*texts, "")).encode() if alike else data
+        is_plain = np.zeros(len(texts), bool)
+        is_plain[_plain_lines(joined, texts, relevance)] = True
+        is_plain = is_plain[position]
+        is_plain[[*examined[list(self._samples(joined))], *self._first_lines.select(data), len(lines) - 1]] = False
+        for at in np.flatnonzero(~is_plain).tolist() if b"repeated" in data else ():
+            if repeats_previous_line(lines[at]):
+                is_plain[list(_up_to_previous_of_container(lines, at))] = False
+        selected = set(np.flatnonzero(~is_plain).tolist())
+        plain = np.flatnonzero(is_plain)[::-1].tolist()
         # The last plain line shows that a damaged one did not end the log, and the last date how long it has run.
         selected.update(plain[:1], islice((at for at in plain if resembles_time(lines[at])), 1))
         if relevance.needs_ends:
@@ -116,6 +124,18 @@ class Prefilter:
                 self._layouts[layout] += 1
                 self._samples_left -= 1
                 yield at
+
+
+def _plain_lines(data: bytes, lines: list[str], relevance: Relevance) -> list[int]:
+    """Return the indices of the lines that are irrelevant by themselves."""
+    index = WordIndex(data)
+    selected = set(index.selected(relevance.always, range(len(lines))))
+    selected.update(at for at in index.selected(_START_WORDS, range(len(lines))) if START_UP.search(lines[at]))
+    selected.update(_with_hidden_words(data, lines, enters_strings=relevance.enters_strings))
+    others = list(filterfalse(selected.__contains__, range(len(lines))))
+    conditions = [set(index.selected(query, others)).__contains__ for query in relevance.conditions]
+    are_plain = map(relevance.is_plain, map(lines.__getitem__, others), *(map(one, others) for one in conditions))
+    return list(compress(others, are_plain))
 
 
 def _may_continue(line: str) -> bool:

@@ -1,7 +1,7 @@
 """Reads the records of a file that may be a plain trace, without interpreting them."""
 
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -82,7 +82,7 @@ def records_of(file: str, container: str, files: tuple[str, ...], *, only_sample
     source = open_source(file)
     shapes = _Shapes(is_enabled=only_sample)
     if container == "csv":
-        rows = csv_table.rows_of(source)
+        rows = csv_table.rows_of(source, _Shapes(is_enabled=only_sample).new_rows)
         logged = ((line, row) for line, row in rows if shapes.is_new(",".join(row.values()).encode()))
     else:
         logged = _parsed_lines(source, container, shapes)
@@ -122,6 +122,10 @@ class _Shapes:
             shapes = _NUMBERS.sub(b"", block.data).split(b"\n")[:-1]
             if not self._seen.issuperset(shapes):
                 yield from (line for line, shape in zip(block.lines(), shapes, strict=True) if self._adds(shape))
+
+    def new_rows(self, block: LineBlock, begins_row: Callable[[], bool]) -> Iterator[tuple[int, str]]:
+        """Like `new_lines`, for a block of a table. A quoted cell may have several lines, which must all be read."""
+        return self.new_lines([block]) if begins_row() and b'"' not in block.data else block.lines()
 
 
 def _parsed_lines(source: Source, container: str, shapes: _Shapes) -> Iterator[tuple[int, LogRecord]]:

@@ -7,8 +7,9 @@ for `node`. In a table with start and end columns, each row is a whole operation
 
 import csv
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 from typing import Any
 
@@ -24,9 +25,10 @@ from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.logs.meaning.vocabulary import ALIASES, EVENT_COLUMNS, OPERATION_COLUMNS, plain_name, rank_of_key
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
+from dscheck.traces.logs.readers.table_parts import parts_of_row
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.files.input_files import uncompressed_name
-from dscheck.traces.logs.syntax.files.sources import MAX_LINE_BYTES, Source
+from dscheck.traces.logs.syntax.files.sources import MAX_LINE_BYTES, LineBlock, Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.rounded_ids import ID_FIELDS, RoundedIds
 from dscheck.traces.logs.syntax.service_logs.log_lines import TextRecord
@@ -209,6 +211,8 @@ def _translated(names: Sequence[str], words: Mapping[str, tuple[str, ...]]) -> t
 
 NAME = "csv"
 _Rows = Iterator[tuple[int, TextRecord]]
+# Chooses the lines of a block that are read. Its second argument says whether the next line begins a row.
+_Selection = Callable[[LineBlock, Callable[[], bool]], Iterator[tuple[int, str]]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
@@ -255,7 +259,10 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     columns = list(zip(table.names, table.fields, strict=True))
     reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
     _skip_title(source, table, reader.skipped)
-    rows = _rows(source, table, reader.skipped, is_native=not reader.mapping.rules)
+    select = None
+    if not mapping.is_partial and not borrows_unit:  # Only the rules then read the cells.
+        select = reader.copies(partial(parts_of_row, table.names, table.separator)).other_lines
+    rows = _rows(source, table, reader.skipped, is_native=not reader.mapping.rules, select=select)
     rounded = RoundedIds()
     rows = rounded.watch(rows, {name for name, field in _read_columns(table, mapping) if field in ID_FIELDS})
     by_default = [column for column in columns if reader.mapping.is_partial and column[1] not in mapping.replaced]
@@ -281,9 +288,11 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return (with_serial_date_doubt(trace, has_unit=states_time_unit(source, options)),)
 
 
-def rows_of(source: Source) -> _Rows:
+def rows_of(source: Source, select: _Selection | None = None) -> _Rows:
     """Yield the rows of a table by the names of their columns, with their line numbers."""
-    return _rows(source, _table_of(source.head), SkippedLines(source.name, permitted=True), is_native=False)
+    return _rows(
+        source, _table_of(source.head), SkippedLines(source.name, permitted=True), is_native=False, select=select
+    )
 
 
 def _read_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
@@ -359,7 +368,7 @@ def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
     return row.separator == table.separator and _fullness(row) == (True, len(table.names))
 
 
-def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: bool) -> _Rows:
+def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: bool, select: _Selection | None) -> _Rows:
     """Yield the rows below the header. `is_native` says that no mapping gives the columns their meaning."""
     columns = table.fields if is_native else table.names
     twice = next((name for at, name in enumerate(columns) if name and name in columns[:at]), None)
@@ -370,7 +379,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
     titles = {*map(str.lower, table.names), *FIELDS, *(word for words in EVENT_COLUMNS.values() for word in words)}
     own = frozenset(name.lower() for name in table.names if name)
     node = dict(zip(table.fields, table.names, strict=True)).get("node", "").lower()
-    for start, cells in _cells(source, table, skipped):
+    for start, cells in _cells(source, table, skipped, select):
         if _is_header(cells, table, titles, own, node):
             if _repeats(cells, table.names):
                 skipped.add(start)
@@ -392,22 +401,32 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
         yield start, TextRecord(row)
 
 
-def _cells(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple[int, list[str]]]:
+def _cells(
+    source: Source, table: Table, skipped: SkippedLines, select: _Selection | None
+) -> Iterator[tuple[int, list[str]]]:
     """Yield the line number and the cells of each row, except empty rows and rulers such as `---|---`."""
     # The header is read again, strictly: a stray quote may have joined rows to it.
     above = table.line - 1 if table.above > table.line else table.above
-    lines = (text + "\n" for _, text in islice(source.lines(), above, None))
-    reader = csv.reader(lines, delimiter=table.separator, skipinitialspace=True, strict=True)
-    start = above + 1
+    numbers: list[int] = []  # of the lines of the row that is being read
+
+    def lines() -> Iterator[str]:
+        for block in source.line_blocks():
+            selected = select(block, lambda: not numbers) if select else block.lines()
+            for number, text in selected:
+                if number > above:
+                    numbers.append(number)
+                    yield text + "\n"
+
     try:
-        for cells in reader:
+        for cells in csv.reader(lines(), delimiter=table.separator, skipinitialspace=True, strict=True):
+            start = numbers[0]
             if _RULE.fullmatch(table.separator.join(cells)):
                 skipped.add(start)
             elif start > table.above and any(stripped := [cell.strip() for cell in cells]):
                 yield start, stripped
-            start = above + reader.line_num + 1
+            numbers.clear()
     except csv.Error as error:
-        raise TraceError(Place(source.name, start), f"the row cannot be read: {error}") from None
+        raise TraceError(Place(source.name, numbers[0]), f"the row cannot be read: {error}") from None
 
 
 def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool:

@@ -1,7 +1,7 @@
 """Passes the entries of a service log to the built-in checks, and doubts those that may hide an event."""
 
 import re
-from collections.abc import Container, Iterator
+from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
 from copy import deepcopy
 from typing import Any
@@ -26,6 +26,7 @@ from dscheck.traces.logs.meaning.detection.log_fields import (
     other_spellings,
 )
 from dscheck.traces.logs.meaning.entries import EntryReader, LogEntry
+from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.inner_lines import HOST_OBJECTS, add_nested_host
 from dscheck.traces.logs.meaning.line_times import replace_logger_time
 from dscheck.traces.logs.meaning.mapping.expressions import ABSENT
@@ -35,7 +36,7 @@ from dscheck.traces.logs.meaning.relevance import Relevance, relevance_under
 from dscheck.traces.logs.readers.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.logs.readers.json_lines import decoded, states_requirements, watch_for_header
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
-from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.json_documents import document_lines
 from dscheck.traces.logs.syntax.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -231,6 +232,7 @@ class _GuardedRecords:
         self._mapping = mapping = events.mapping
         self._skipped = skipped = events.skipped
         self._is_plain = not (entries.is_export or entries.is_array or entries.is_run_log)
+        self._copies = events.copies(EntryParts(has_spec=skipped.has_spec))
         self._mapped = mapped = _MappedMembers(mapping)
         self._custom = custom = CustomFields(mapping, skipped)
         skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
@@ -241,12 +243,20 @@ class _GuardedRecords:
         entries = self._entries
         skipped = self._skipped
         asks_reader = self._mapping.header_rules or self._events.needs_last_lines
-        prefilter = Prefilter(
-            self._relevance,
-            skipped,
-            self._needs_next_line if asks_reader else entries.needs_next_line,
-        )
-        for number, envelope, written, _, is_exception in entries.lines(prefilter.lines):
+        needs_next_line = self._needs_next_line if asks_reader else entries.needs_next_line
+        prefilter = Prefilter(self._relevance, skipped, needs_next_line)
+
+        def may_withhold() -> bool:
+            return not (entries.needs_next_line() or entries.holds_damaged_line())
+
+        def select(blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
+            for block in blocks:
+                if entries.go.times:  # The records of `go test` add to their lines.
+                    yield from prefilter.lines([block])
+                else:
+                    yield from self._copies.other_lines(block, may_withhold, prefilter.lines)
+
+        for number, envelope, written, _, is_exception in entries.lines(select):
             container = envelope.get(CONTAINER, "")
             text = written
             if is_exception:  # `ValueError: bad role=leader` only quotes its pairs.

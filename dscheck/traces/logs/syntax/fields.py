@@ -4,7 +4,7 @@ The field names are those of `dscheck-trace/1`; mapping files and tables use the
 """
 
 import re
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any
@@ -28,6 +28,7 @@ from dscheck.traces.events.event import (
 )
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, EventColumns, PackedEvents
+from dscheck.traces.events.recorded_values import fast_decode
 from dscheck.traces.events.tagged_values import decode
 from dscheck.traces.logs.syntax.clock_parsing import clock_in_text, listed
 from dscheck.traces.logs.syntax.json_text import DECODER
@@ -256,6 +257,26 @@ def expected_of(name: str, value: Any) -> str:
     return ""
 
 
+def checked_values(name: str, values: Iterable[Any]) -> list[Any] | None:
+    """Return values of the native field `name` as events hold them, or None if one is invalid."""
+    try:
+        return list(map(FIELDS[name][1], values))
+    except _InvalidField:
+        return None
+
+
+def typed_column(name: str, texts: list[str], *, written_as_text: bool) -> list[Any]:
+    """Like `typed`, for texts that differ only in their numbers and ids."""
+    first = typed(name, texts[0], written_as_text=written_as_text)
+    if first == texts[0] and (name in _NAMES or ":" in first):
+        return texts
+    if written_as_text and name in ("vc", "vv") and isinstance(first, dict) and set(map(type, first.values())) == _INT:
+        clocks: list[Any] = fast_decode()(f"[{','.join(texts)}]")
+        return clocks
+    known = {text: typed(name, text, written_as_text=written_as_text) for text in set(texts)}
+    return list(map(known.__getitem__, texts))
+
+
 def typed(name: str, text: str, *, written_as_text: bool = True) -> Any:
     """Convert a string to the value of a field.
 
@@ -340,22 +361,27 @@ class EventBuilder:
             )
         if self._nodes and node not in self._nodes:
             raise undeclared_node(place, node, self._nodes)
-        if event_draft.seq is None:
-            event_draft.seq = self._last.get(node, 0) + 1
-            if event_draft.seq > _LARGEST:
-                raise TraceError(place, "the next sequence number exceeds 64 bits", "record smaller values in `seq`")
+        event_draft.seq = self.next_seq(node, event_draft.seq)
+        if event_draft.seq > _LARGEST:
+            raise TraceError(place, "the next sequence number exceeds 64 bits", "record smaller values in `seq`")
+        if event_draft.op is not None:
+            self._has_ids = True
+        elif event_draft.kind in OPERATION_KINDS:
+            event_draft.op = self.pairing.operation(node, event_draft.kind)
+        return finished(event_draft)
+
+    def next_seq(self, node: str, seq: int | None) -> int:
+        """Return the sequence number of the next event of a node, given the one that it records."""
+        if seq is None:
+            seq = self._last.get(node, 0) + 1
             if node in self.numbered_nodes:
                 self.numbered_nodes[node].append(True)
         elif (lacks_seq := self.numbered_nodes.get(node)) is None:
             self.numbered_nodes[node] = [True] * self._last[node] + [False] if node in self._last else []
         elif lacks_seq:
             lacks_seq.append(False)
-        self._last[node] = event_draft.seq
-        if event_draft.op is not None:
-            self._has_ids = True
-        elif event_draft.kind in OPERATION_KINDS:
-            event_draft.op = self.pairing.operation(node, event_draft.kind)
-        return finished(event_draft)
+        self._last[node] = seq
+        return seq
 
     def complete_columns(self, columns: EventColumns) -> EventColumns | None:
         """Do for many events what `event` does for one. Return None, and change nothing, if that is not possible."""

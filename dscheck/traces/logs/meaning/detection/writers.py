@@ -58,6 +58,11 @@ def writer_keys(keys: Collection[str]) -> tuple[str, ...]:
     return tuple(key for key in keys if table_key(key) in names or key in LOGGER_KEYS or key in _OF_CLIENTS)
 
 
+def naming_keys(keys: Collection[str]) -> list[str]:
+    """Return the `writer_keys` whose values may be a part of the name of a node."""
+    return [key for key in writer_keys(keys) if key not in _OF_CLIENTS]
+
+
 def writer_of(record: Mapping[str, Any], keys: Iterable[str]) -> Writer:
     """Return the writer of a record, given its `writer_keys`."""
     pairs = []

@@ -88,6 +88,8 @@ class EventConverter:
         entry_count: the number of entries. A whole operation counts once.
         is_sorted: the events were sorted by time.
         notes: remarks on that sorting.
+        collected: the events so far, unless they wait to be sorted.
+        latest: the last of those, with its entry as it was before its time was parsed.
         message_counts: how often each message was sent and received, if the mapping counts messages.
     """
 
@@ -98,6 +100,8 @@ class EventConverter:
         self.is_sorted = False
         self.notes: list[str] = []
         self.message_counts: Counter[tuple[str, str]] = Counter()
+        self.collected = EventList(frozenset() if context.mapping.names_a_spec else context.options.needs.unread)
+        self.latest: tuple[Entry, Event] | None = None
         self._context = context
         self._mapping = context.mapping
 
@@ -111,11 +115,12 @@ class EventConverter:
             TraceError: an entry is invalid, or the file mixes whole operations with single events.
         """
         context = self._context
-        events = EventList(frozenset() if self._mapping.names_a_spec else context.options.needs.unread)
+        events = self.collected
         operations = _WholeOperations(context)
         to_sort: list[tuple[dict[str, Any], Place]] = []
         for place, logged, native in entries:
             self.entry_count += 1
+            entry = Entry(place, logged, dict(native))
             is_whole = is_operation(native)
             self._parse_times(native, place, is_whole=is_whole)
             is_untimed_end = not is_whole and "ts" not in native and native.get("kind") in OPERATION_KINDS
@@ -124,7 +129,8 @@ class EventConverter:
             if is_whole:
                 operations.add(place, logged, native)
             elif not self._mapping.sort:
-                events.append(self._event(native, place))
+                self.latest = (entry, self._event(native, place))
+                events.append(self.latest[1])
             elif type(native.get("ts")) is int:
                 to_sort.append((native, place))
             else:

@@ -41,11 +41,13 @@ from dscheck.traces.logs.meaning.quiet_sources import (
     settle_prose,
     unrelated_containers,
 )
+from dscheck.traces.logs.meaning.shape_plans import Parse, ShapePlans
 from dscheck.traces.logs.readers.exports.cloudwatch import NAME as CLOUDWATCH
 from dscheck.traces.logs.readers.exports.journald import NAME as JOURNAL
 from dscheck.traces.logs.readers.line_order import in_order_of_time, newest_first
 from dscheck.traces.logs.readers.mapped.context import FileContext
 from dscheck.traces.logs.readers.mapped.conversion import EventConverter
+from dscheck.traces.logs.readers.mapped.copied_events import CopiedEvents
 from dscheck.traces.logs.readers.mapped.nodes import NodeAssigner
 from dscheck.traces.logs.readers.mapped.translation import DefaultFields, Records, Translator
 from dscheck.traces.logs.syntax.clock_parsing import with_names
@@ -92,6 +94,7 @@ class MappedReader:
         self._translator = Translator(self._context, default_fields)
         self._nodes = NodeAssigner(self._context)
         self._converter = EventConverter(self._context, point)
+        self._copies: CopiedEvents | None = None
         self.mapping = self._context.mapping
         self.skipped = self._context.skipped
         self.needs_last_lines = options.needs.needs_last_lines
@@ -103,6 +106,15 @@ class MappedReader:
         """
         awaits_header = self._translator.header_record is None and bool(self.mapping.keep and self.mapping.header_rules)
         return self.needs_last_lines or awaits_header or self.skipped.awaits_part()
+
+    def copies(self, parse: Parse) -> CopiedEvents:
+        """Return a filter for the lines of the file, which takes over the events that need no record.
+
+        Call it before `trace`.
+        """
+        plans = ShapePlans(parse)
+        self._copies = CopiedEvents(plans, self._context, self._translator.selector, self._nodes, self._converter)
+        return self._copies
 
     def trace(self, records: Records, format_name: str, why: str) -> Trace:
         """Return the trace of the records. `why` is the reason for which their format was chosen.
@@ -146,6 +158,8 @@ class MappedReader:
     def _events(self, records: Records, format_name: str) -> Sequence[Event]:
         """Pass the records through the three stages."""
         entries = self._translator.entries(records)
+        if self._copies:
+            entries = self._copies.in_turn(entries)
         entries = self._nodes.with_nodes(entries)
         if self._context.is_known_system:
             entries = with_comparable_times(entries, self.mapping, self._context.options.times)

@@ -21,6 +21,7 @@ class EventSelector:
 
     Attributes:
         has_operations: an operation has been invoked, so that a later `kind=info` may be its completion.
+        role_count: the number of records with a role so far.
         skipped_times: the first and the last timestamp of the records that are not events, as they were logged.
     """
 
@@ -30,19 +31,19 @@ class EventSelector:
         self._context = context
         self._mapping = context.mapping
         self._skipped = context.skipped
-        self._role_count = 0
+        self.role_count = 0
         # A rule such as `other.observes = x` makes the decision depend on a value, which the cache key lacks.
         self._may_cache = not any(name.partition(".")[0] == "other" for name in context.mapping.names)
 
     def selects(self, entry: Entry, plan: Plan | None, cache_key: Hashable) -> bool:
         """Return whether a record is an event. The `plan` caches that under `cache_key` for lines of the same shape."""
         place, logged, native = entry
-        self._role_count += "role" in native
+        self.role_count += "role" in native
         cache = plan.is_event if plan is not None and self._may_cache else {}
         if (is_event := cache.get(cache_key)) is None:
             is_event = self._is_event(logged, native)
             # The guards record a doubt if the unread text suggests an event, as `became leader` does.
-            is_suspicious = self._context.guards.finds_signal(entry, self._role_count)
+            is_suspicious = self._context.guards.finds_signal(entry, self.role_count)
             if not is_suspicious:  # Each suspicious line must be reported, so it is never cached.
                 cache[cache_key] = is_event
         if not is_event:
