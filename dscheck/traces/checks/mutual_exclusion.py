@@ -24,11 +24,13 @@ from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
 from dscheck.traces.checks.windows.gaps import is_service_log
 from dscheck.traces.checks.windows.holds import before_releases, with_cut_holds
+from dscheck.traces.events.arrays import Numbers, first_occurrences, np
 from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import HistoryError, history_of, operation_names
 from dscheck.traces.events.packed_events import marks_of, packed
-from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, undecided, worst_of
+from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, plainly_exclusive, undecided, worst_of
+from dscheck.traces.exclusion.regular_locks import UNRELEASED, lock_codes, regular_holds
 from dscheck.traces.exclusion.sections import (
     LockUse,
     Section,
@@ -84,16 +86,14 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         has_timed_use = marks_of(trace.events, "time")[indices].any()
         if has_timed_use or _outlasts_lease(trace):
             return _by_lease(trace, lease, evidence)
-    return replace(_by_order(trace, lease), evidence=evidence)
+    return replace(_by_order(trace, np.array(indices), lease), evidence=evidence)
 
 
 def _first_of_each_use(trace: Trace, indices: Sequence[int]) -> list[Event]:
     """Return the first of these events for each combination of node, lock and `hold`."""
-    uses = packed(trace.events).row_codes(attrgetter("node", "lock", "holds")).tolist()
-    first: dict[int, int] = {}
-    for index in indices:
-        first.setdefault(uses[index], index)
-    return [trace.events[index] for index in first.values()]
+    chosen = np.array(indices, np.int64)
+    uses = packed(trace.events).row_codes(attrgetter("node", "lock", "holds"))[chosen]
+    return [trace.events[index] for index in chosen[first_occurrences(uses, int(uses.max(initial=0)) + 1)].tolist()]
 
 
 def _outlasts_lease(trace: Trace) -> bool:
@@ -104,7 +104,9 @@ def _outlasts_lease(trace: Trace) -> bool:
 
 def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, str]) -> Iterator[Omission]:
     """Yield the signs that a lock is held outside the sections which the acquires and releases in `used` form."""
-    mentions = _first_of_each_use(trace, marks_of(trace.events, "lock").nonzero()[0].tolist())
+    with_lock = marks_of(trace.events, "lock")
+    lacks_hold = (with_lock & ~marks_of(trace.events, "holds")).any()
+    mentions = _first_of_each_use(trace, with_lock.nonzero()[0].tolist()) if lacks_hold else []
     remedy = "Record each acquire as `hold: true` and each release as `hold: false`, or supply them with --mapping."
     if not any(event.holds for event in used):
         locks = listed_values(sorted({str(event.lock) for event in used}))
@@ -186,9 +188,10 @@ def _unmatched_return(trace: Trace, steps: Mapping[int, _LockStep]) -> int | Non
     return min(waiting.values(), default=None)
 
 
-def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
-    """Check that each critical section ends before the next one begins."""
-    uses = lock_uses(trace)
+def _by_order(trace: Trace, indices: Numbers, lease: int | None) -> TraceFinding:
+    """Check that each critical section ends before the next one begins. `indices` are the acquires and releases."""
+    plain, of_plain = plainly_exclusive(trace, regular_holds(trace, indices))
+    uses = lock_uses(trace, indices[~np.isin(lock_codes(trace)[indices], plain.lock)].tolist())
     results = {}
     sections: list[Section] = []
     for name, use in uses.items():
@@ -197,7 +200,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
         if is_service_log(trace) and lease is None:
             results[name] = _with_remedy(trace, use, results[name])
         sections += checked
-    result = worst_of([(_subject(name), result) for name, result in results.items()])
+    result = worst_of([("", of_plain), *((_subject(name), result) for name, result in results.items())])
     assumptions = [*section_assumptions(sections), *message_assumptions(trace)]
     if lease is not None:
         problem = (
@@ -211,17 +214,20 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
                 Doubt(Cause.INCOMPLETE, problem, TimeRemedy("Record `ts`.")),
                 result.core,
             )
+    locks = len(uses) + len(np.unique(plain.lock))
+    unreleased = int((plain.end == UNRELEASED).sum())
+    whole = sum(None not in (section.start, section.end) and not section.is_cut for section in sections)
     counts = {
-        "locks": len(uses),
-        "sections": sum(None not in (section.start, section.end) and not section.is_cut for section in sections),
+        "locks": locks,
+        "sections": whole + len(plain.end) - unreleased,
         "begun before the trace": sum(section.start is None or section.is_cut for section in sections),
-        "unfinished": sum(section.end is None for section in sections),
+        "unfinished": sum(section.end is None for section in sections) + unreleased,
     }
     data = {
         "locks": {name: result.kind for name, result in results.items() if result.kind != EXCLUDED},
-        "by_timestamps": any(result.by_timestamps for result in results.values()),
+        "by_timestamps": any(one.by_timestamps for one in (of_plain, *results.values())),
     }
-    tested = f"{counted(len(sections), 'hold')} of {counted(len(uses), 'lock')}"
+    tested = f"{counted(len(sections) + len(plain.end), 'hold')} of {counted(locks, 'lock')}"
     return result.finding(CHECK, tested, *assumptions, counts=counts, data=data)
 
 

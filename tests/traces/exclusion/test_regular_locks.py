@@ -1,0 +1,55 @@
+"""Checking locks in bulk gives the same finding as checking each section."""
+
+import json
+from random import Random
+
+import pytest
+
+from dscheck.traces.checks import mutual_exclusion
+from dscheck.traces.logs.readers import read_source
+from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.read_options import ReadOptions
+
+HEADERS = [{}, {}, {"order": "total"}, {"gaps": True}, {"clock": {"skew": 1}}]
+
+
+def random_records(rng, has_messages):
+    """Pass two locks around, with rare slips: a lost, repeated or swapped line, or a lost message."""
+    records = []
+    holders = {}
+    for number in range(rng.randrange(1, 7)):
+        node, lock = rng.choice("abc"), rng.choice("LM")
+        if has_messages and holders.get(lock, node) != node and rng.random() < 0.9:
+            records.append({"node": holders[lock], "kind": "send", "msg": number})
+            records.append({"node": node, "kind": "recv", "msg": number})
+        holders[lock] = node
+        records += [{"node": node, "lock": lock, "hold": hold} for hold in (True, False)]
+    at = rng.randrange(len(records))
+    pair = records[at : at + 2]
+    records[at : at + 2] = rng.choice([pair, pair, pair[1:], pair[:1] + pair, pair[::-1], pair[::-1]])
+    return records
+
+
+def random_trace(rng):
+    header = rng.choice(HEADERS)
+    is_dated = rng.random() < 0.3
+    offsets = {node: rng.choice([0, 0, 0, 0, -4]) for node in "abc"}
+    time = 20
+    lines = [{"format": "dscheck-trace/1", **header}]
+    for record in random_records(rng, has_messages=rng.random() < 0.4):
+        time += rng.choice([0, 1, 1, 2, 2, 2, 2, 2, 2, -1])
+        own = time + offsets[record["node"]]
+        lines.append(record | {"ts": f"2025-04-02T08:{own // 60:02}:{own % 60:02}Z" if is_dated else own})
+    text = "".join(f"{json.dumps(line)}\n" for line in lines)
+    return read_source(Source("trace", [text.encode()]), "native", ReadOptions())[0]
+
+
+@pytest.mark.parametrize("seeds", [range(500), pytest.param(range(500, 10_000), marks=pytest.mark.slow)])
+def test_bulk_check_changes_no_finding(seeds, monkeypatch):
+    traces = [random_trace(Random(seed)) for seed in seeds]
+    in_bulk = list(map(mutual_exclusion.check, traces))
+    regular_holds = mutual_exclusion.regular_holds
+    monkeypatch.setattr(mutual_exclusion, "regular_holds", lambda trace, uses: regular_holds(trace, uses[:0]))
+    for seed, trace, finding in zip(seeds, traces, in_bulk, strict=True):
+        assert finding == mutual_exclusion.check(trace), seed
+    assert {finding.outcome for finding in in_bulk} == {"accepted", "rejected", "unknown"}
