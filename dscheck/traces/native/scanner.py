@@ -24,14 +24,16 @@ class Column(IntEnum):
     VALUE = 2
     OPERATION = 3
     MESSAGE = 4
-    CLOCK = 5
-    SEQUENCE = 6
-    TIME = 7
-    LAMPORT = 8
-    STEP = 9
-    LINE_START = 10
-    FIRST_COUNT = 11
-    NONE = 12
+    LOCK = 5
+    CLOCK = 6
+    SEQUENCE = 7
+    TIME = 8
+    LAMPORT = 9
+    STEP = 10
+    TERM = 11
+    LINE_START = 12
+    FIRST_COUNT = 13
+    NONE = 14
 
 
 class _Field(ctypes.Structure):

@@ -126,6 +126,24 @@ static const char *json_field(struct line *line, uint32_t column, const char *at
     return end;
 }
 
+/* Whether a column can hold a value. Any other `lock` or `term`, such as a quoted term, stays in the template. */
+static bool fits_column(uint32_t column, const char *at)
+{
+    int64_t number;
+    if (column != COLUMN_LOCK && column != COLUMN_TERM)
+        return true;
+    if (*at == '"')
+        return column == COLUMN_LOCK;
+    const char *end = decimal_integer(at, &number);
+    return end && end == json_value(at) && number >= 0;
+}
+
+/* Whether the template keeps a field with the value 0, because its presence or its position matters. */
+static bool has_placeholder(uint32_t column)
+{
+    return column == COLUMN_STEP || column == COLUMN_LOCK || column == COLUMN_TERM;
+}
+
 static bool json_line(struct line *line, const char *at)
 {
     char *template = line->template_end;
@@ -139,13 +157,15 @@ static bool json_line(struct line *line, const char *at)
         if (!name_end || !(at = json_colon(name_end)))
             return false;
         const struct scanned_field *field = field_named(line->request, between(name + 1, name_end - 1));
+        if (field && !fits_column(field->column, at))
+            field = NULL;
         if (field && field->column == COLUMN_NONE) {
             uint64_t bit = (uint64_t)1 << (field - line->request->fields) % 64;
             if (dropped & bit)
                 return false;
             dropped |= bit;
         }
-        if (field && field->column == COLUMN_STEP) { /* A placeholder keeps its position among the other fields. */
+        if (field && has_placeholder(field->column)) {
             *line->template_end++ = ',';
             append(&line->template_end, name, at);
             *line->template_end++ = '0';

@@ -18,12 +18,14 @@ enum column {
     COLUMN_VALUE,
     COLUMN_OPERATION, /* a string or an integer */
     COLUMN_MESSAGE,   /* a string or an integer */
+    COLUMN_LOCK,      /* a string or an integer */
     COLUMN_CLOCK,     /* the names in a vector clock, as an array */
     /* These hold an integer. */
     COLUMN_SEQUENCE,
     COLUMN_TIME,
     COLUMN_LAMPORT,
     COLUMN_STEP,
+    COLUMN_TERM,
     COLUMN_LINE_START,  /* the offset of the line in the text */
     COLUMN_FIRST_COUNT, /* the offset of the vector clock in `counts` */
     COLUMNS,

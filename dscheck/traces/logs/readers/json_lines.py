@@ -87,6 +87,8 @@ _SCANNED_FIELDS = {
     "vc": Column.CLOCK,
     "msg": Column.MESSAGE,
     "lc": Column.LAMPORT,
+    "lock": Column.LOCK,
+    "term": Column.TERM,
 }
 _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
 _BOUNDS = {"clock": "skew", "delay": "max"}  # the objects of a header, and what a number in their place may mean

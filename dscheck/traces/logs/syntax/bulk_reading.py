@@ -161,6 +161,8 @@ class _ScannedBlock:
             time=cells[Column.TIME],
             lamport=cells[Column.LAMPORT],
             step=cells[Column.STEP],
+            locks=_names(_used(cells[Column.LOCK], texts[Column.LOCK])),
+            terms=cells[Column.TERM],
             is_lossless=is_lossless,
         )
 

@@ -25,6 +25,7 @@ ODD_JSON = [
 JSON_NAMES = [
     "node", "kind", "f", "key", "value", "op", "seq", "ts", "vc", "lc", "msg", "vars", "args", "result", "revision",
     "extra", "other", "src", "format", "init", r"v\u0061lue", "time", "process", "type", "index", "error", "step",
+    "lock", "term",
 ]  # fmt: skip
 ODD_EDN = [
     "nil", "nile", "true", "+1", "007", "-0", "1N", "1.5", "1/2", ":a", ":a/b", "::a", ":", ":a#b", "sym",
@@ -74,13 +75,15 @@ def json_line(rng, record):
 
 def native_lines(rng):
     optional = rng.sample(
-        ["seq", "op", "ts", "vc", "lc", "msg", "key", "revision", "step", "result", "vars"], rng.randrange(5)
+        ["seq", "op", "ts", "vc", "lc", "msg", "key", "revision", "step", "result", "vars", "lock", "term"],
+        rng.randrange(6),
     )
     if rng.random() < 0.7:
         yield rng.choice(HEADERS)
     for number, (process, kind, function, value) in enumerate(operations(rng), 1):
         node = f"c{process}"
         extras = {"vc": {node: number, "x": 0}, "vars": {"x": number % 2}, "op": f"o{process}", "key": process % 2}
+        extras |= {"lock": rng.choice(["a", "b", 7, None]), "term": rng.choice([number, number, "3", 2.0, None])}
         record = {"node": node, "kind": kind, "f": function, "value": value}
         yield json_line(rng, record | {name: extras.get(name, number) for name in optional})
 
@@ -173,7 +176,7 @@ def test_bulk_reading_changes_nothing(name, seeds, monkeypatch):
     [
         *(
             ("native", f'{{"node":"a","kind":"send","{field}":VALUE}}', ODD_JSON)
-            for field in ("value", "msg", "seq", "vc", "lc", "args")
+            for field in ("value", "msg", "seq", "vc", "lc", "args", "lock", "term")
         ),
         ("jepsen-edn", "{:process :nemesis, :type :info, :f :kill, :value VALUE}", ODD_EDN),
         ("jepsen-edn", "{:process :nemesis, :type :info, :f :kill, :error VALUE}", ODD_EDN),
