@@ -19,7 +19,7 @@ class Tree:
     The blocks of level 0 are the events, and those of the top level are the groups.
 
     Attributes:
-        members: the positions of the events, sorted by group and then by position.
+        members: the positions of the events, sorted by group, and then as they were given: usually by position.
         group_sizes: the number of events in each group.
         keys: for each field, the sorted pairs of a group of the earlier fields and a code.
         children: for each level above 0, where the children of each block begin, and where those of the last end.

@@ -132,6 +132,15 @@ def test_block_does_not_hide_one_of_its_events(tmp_path: Path, monkeypatch, form
     assert verdict(checked(tmp_path, f"forall a in p: {formula}", log)) == "rejected"
 
 
+@pytest.mark.parametrize(("limit", "expected"), [(5, "accepted"), (4, "rejected")])
+def test_counting_a_few_distinct_values_takes_linear_work(tmp_path: Path, monkeypatch, limit, expected) -> None:
+    monkeypatch.setattr(evaluation, "BASE_WORK", 0)
+    monkeypatch.setattr(evaluation, "WORK_PER_EVENT", 150)
+    log = " ; ".join(f"p n={at % 5}" for at in range(1000))
+    formula = f"forall b in p: len({{a.n for a in p if a -> b}}) <= {limit}"
+    assert verdict(checked(tmp_path, formula, log)) == expected
+
+
 def test_substring_of_a_list_is_unknown(tmp_path: Path) -> None:
     assert verdict(verified(tmp_path, 'rule r: forall e in p: "a" in e.s', '{"event": "p", "s": ["ab"]}')) == "setup"
 

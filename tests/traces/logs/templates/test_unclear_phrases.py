@@ -238,6 +238,7 @@ FORMULAS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 200), marks=pytest.mark.slow)])
 @pytest.mark.parametrize("rule", FORMULAS)
 def test_verdict_is_that_of_every_combination_of_splits(tmp_path, rule, seeds):
