@@ -50,7 +50,7 @@ def lock_codes(trace: Trace) -> Numbers:
 
 def regular_holds(trace: Trace, uses: Numbers) -> Holds:
     """Return the sections of the regular locks, given the result of `acquires_and_releases`."""
-    if trace.header.gaps or declared_crashes(trace):  # These change where a section ends.
+    if declared_crashes(trace):  # A crash names one lock, but ends the sections of all.
         uses = uses[:0]
     events = packed(trace.events)
     locks = lock_codes(trace)

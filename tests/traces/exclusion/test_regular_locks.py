@@ -6,9 +6,11 @@ from random import Random
 import pytest
 
 from dscheck.traces.checks import mutual_exclusion
+from dscheck.traces.events.event import Fact
 from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.wording.facts import with_facts
 
 HEADERS = [{}, {}, {"order": "total"}, {"gaps": True}, {"clock": {"skew": 1}}]
 
@@ -23,10 +25,12 @@ def random_records(rng, has_messages):
             records.append({"node": holders[lock], "kind": "send", "msg": number})
             records.append({"node": node, "kind": "recv", "msg": number})
         holders[lock] = node
-        records += [{"node": node, "lock": lock, "hold": hold} for hold in (True, False)]
+        records.append({"node": node, "lock": lock, "hold": True})
+        if rng.random() < 0.85:
+            records.append({"node": node, "lock": lock, "hold": False, "action": rng.choice([None] * 5 + ["crash"])})
     at = rng.randrange(len(records))
     pair = records[at : at + 2]
-    records[at : at + 2] = rng.choice([pair, pair, pair[1:], pair[:1] + pair, pair[::-1], pair[::-1]])
+    records[at : at + 2] = rng.choice([pair, pair, pair, pair[1:] or pair, pair[:1] + pair, pair[::-1], pair[::-1]])
     return records
 
 
@@ -34,14 +38,17 @@ def random_trace(rng):
     header = rng.choice(HEADERS)
     is_dated = rng.random() < 0.3
     offsets = {node: rng.choice([0, 0, 0, 0, -4]) for node in "abc"}
-    time = 20
+    time = 90
     lines = [{"format": "dscheck-trace/1", **header}]
     for record in random_records(rng, has_messages=rng.random() < 0.4):
-        time += rng.choice([0, 1, 1, 2, 2, 2, 2, 2, 2, -1])
+        time += rng.choice([0, 1, 1, 1, 2, 2, 2, 3, 3, -2])
         own = time + offsets[record["node"]]
         lines.append(record | {"ts": f"2025-04-02T08:{own // 60:02}:{own % 60:02}Z" if is_dated else own})
+    if "order" not in header and rng.random() < 0.5:
+        lines[1:] = sorted(lines[1:], key=lambda line: line["node"])
     text = "".join(f"{json.dumps(line)}\n" for line in lines)
-    return read_source(Source("trace", [text.encode()]), "native", ReadOptions())[0]
+    (trace,) = read_source(Source("trace", [text.encode()]), "native", ReadOptions())
+    return with_facts(trace, Fact.LOGGED_CRASHES) if rng.random() < 0.3 else trace
 
 
 @pytest.mark.parametrize("seeds", [range(500), pytest.param(range(500, 10_000), marks=pytest.mark.slow)])
