@@ -60,3 +60,22 @@ def test_bulk_check_changes_no_finding(seeds, monkeypatch):
     for seed, trace, finding in zip(seeds, traces, in_bulk, strict=True):
         assert finding == mutual_exclusion.check(trace), seed
     assert {finding.outcome for finding in in_bulk} == {"accepted", "rejected", "unknown"}
+
+
+B_HOLDS = [{"node": "b", "lock": "L", "hold": hold, "ts": time} for hold, time in ((True, 30), (False, 40))]
+A_ACQUIRES = {"node": "a", "lock": "L", "hold": True, "ts": 10}
+SEND, RECEIVE = ({"node": node, "kind": kind, "msg": 1, "ts": 20} for node, kind in (("a", "send"), ("b", "recv")))
+
+
+@pytest.mark.parametrize(
+    "records",
+    [
+        [{"format": "dscheck-trace/1", "order": "total"}, A_ACQUIRES, *B_HOLDS],
+        [*B_HOLDS, A_ACQUIRES],
+        [RECEIVE, *B_HOLDS, A_ACQUIRES, SEND],
+    ],
+)
+def test_section_without_a_release_excludes_all_later_ones(records):
+    text = "".join(f"{json.dumps(record)}\n" for record in records)
+    (trace,) = read_source(Source("trace", [text.encode()]), "native", ReadOptions())
+    assert mutual_exclusion.check(trace).outcome == "rejected"

@@ -5,15 +5,17 @@ The format's ordinary parser reads each distinct template once. It also reads ev
 so the events, notes and errors are the same as without the scanner.
 """
 
+import dataclasses
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import chain
+from operator import attrgetter
 from typing import Any, Protocol
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.arrays import Marks, Numbers, first_occurrences, np
+from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, first_occurrences, np
 from dscheck.traces.events.event import Event
-from dscheck.traces.events.packed_events import CodedColumn, EventColumns, EventList
+from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventColumns, EventList
 from dscheck.traces.events.recorded_values import fast_decode
 from dscheck.traces.events.tagged_values import may_have_tags
 from dscheck.traces.logs.syntax.files.sources import LineBlock
@@ -27,6 +29,10 @@ LOSSLESS_BULK_FROM = 2_000  # lines. For a shorter file, loading the runtime tak
 MIN_RUN = 100  # Fewer consecutive regular lines are faster to read one by one.
 _MAX_CACHED_TEMPLATES = 1 << 14
 _MAX_LOOKAHEAD_BYTES = 64 << 20
+_EVENT_FIELDS = [field.name for field in dataclasses.fields(Event)]
+_LOCK = _EVENT_FIELDS.index("lock")
+_TERM = _EVENT_FIELDS.index("term")
+_event_fields = attrgetter(*_EVENT_FIELDS)
 
 
 class BulkReader(Protocol):
@@ -147,10 +153,11 @@ class _ScannedBlock:
         cells = self._scan.cells[:, start:end]
         texts = self._scan.texts
         first_count = self._scan.cells[Column.FIRST_COUNT]
+        locks = _names(_used(cells[Column.LOCK], texts[Column.LOCK]))
         return EventColumns(
             file=self._file,
             first_line=self._block.first_line + start,
-            templates=_used(cells[Column.TEMPLATE], self._templates),
+            templates=_filled(_used(cells[Column.TEMPLATE], self._templates), locks, cells[Column.TERM]),
             keys=_used(cells[Column.KEY], texts[Column.KEY]),
             values=_used(cells[Column.VALUE], texts[Column.VALUE]),
             operations=_names(_used(cells[Column.OPERATION], texts[Column.OPERATION])),
@@ -161,10 +168,26 @@ class _ScannedBlock:
             time=cells[Column.TIME],
             lamport=cells[Column.LAMPORT],
             step=cells[Column.STEP],
-            locks=_names(_used(cells[Column.LOCK], texts[Column.LOCK])),
-            terms=cells[Column.TERM],
             is_lossless=is_lossless,
         )
+
+
+def _filled(templates: CodedColumn, locks: CodedColumn, terms: Numbers) -> CodedColumn:
+    """Copy the templates for each lock and term, in place of their placeholders. That is much faster than parsing."""
+    if not locks.table and (terms == ABSENT).all():
+        return templates
+    codes, firsts = dense_codes([templates.codes, locks.codes + 1, np.unique(terms, return_inverse=True)[1]])
+    combinations = zip(*(column[firsts].tolist() for column in (templates.codes, locks.codes, terms)), strict=True)
+    values = list(map(_event_fields, templates.table))
+    events = []
+    for template, lock, term in combinations:
+        own = list(values[template])
+        if lock >= 0:
+            own[_LOCK] = locks.table[lock]
+        if term != ABSENT:
+            own[_TERM] = term
+        events.append(Event(*own))
+    return CodedColumn(codes, events)
 
 
 def _per_line(flags: Iterable[bool], codes: Numbers, *, if_absent: bool) -> Marks:
