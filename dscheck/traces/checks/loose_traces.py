@@ -21,7 +21,7 @@ from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.checks import causality, mutual_exclusion, single_leader
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Trace, marks_observation
 from dscheck.traces.events.packed_events import SHARED, kinds_of, marks_of, packed
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
 from dscheck.traces.options import VerifyOptions
@@ -173,6 +173,10 @@ def _alternating_holds(trace: Trace) -> dict[str, list[Any]]:
         # A release need not repeat the name, and a crash never does.
         lock = locks[at] or (_ONLY_LOCK if logged[at] else next(reversed(own), _ONLY_LOCK))
         use = (nodes[at], lock)
+        is_state = marks_observation(others[at].get("observes"))
+        others[at] = {key: value for key, value in others[at].items() if key != "observes"} if is_state else others[at]
+        if logged[at] and lock in own and is_state:
+            continue
         if logged[at] and lock in own:
             depth[use] += 1
             others[at] = {**others[at], _REPEATED: True}

@@ -5,7 +5,7 @@
 
 With one lock, these overlap. But `job` may name the lock. So a rejection stands only if no such other reading removes
 it. Each function of `_OF_REJECTIONS` and `_OF_ACCEPTANCES` looks for one reason to doubt, and returns it with the
-option by which the user can settle it.
+option by which the user can settle it. It may instead return a finer reading, under which the violation remains.
 """
 
 from collections.abc import Callable, Iterator
@@ -16,7 +16,6 @@ from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.clock_condition import COUNTED
 from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
-from dscheck.traces.checks.loose_traces import REPEATED_ACQUIRES
 from dscheck.traces.checks.single_leader import TWO_LEADERS
 from dscheck.traces.errors import shortened
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, accepted, unconfirmed, unknown, warned
@@ -26,8 +25,6 @@ from dscheck.traces.logs.meaning.vocabulary import (
     plain_name,
     rank_of_key,
     unit_of_key,
-    word_set,
-    words_in,
 )
 from dscheck.traces.logs.plain.locks import has_failed
 from dscheck.traces.logs.plain.recognition import Recognition
@@ -35,37 +32,16 @@ from dscheck.traces.logs.plain.survey import Column
 from dscheck.traces.logs.plain.times import never_falls
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
 from dscheck.traces.real_time.lease_overlap import OUTLASTS_LEASE
-from dscheck.verification.plain import unread_names
+from dscheck.verification.plain import unread_keys, unread_names
+from dscheck.verification.plain.objections import Objection
 from dscheck.verification.plain.overlaps import Overlap, overlap_of
 from dscheck.verification.plain.readings import Reading
 from dscheck.verification.plain.suggestions import Suggestion
 
 UNCLEAR_READING = "unclear reading"  # a kind of unknown finding
-_MAX_OTHER_READINGS = 3
 _BEGINS = {LOCKS: Meaning.ACQUIRE, LEADERS: Meaning.LEADER}
 _ENDS = {LOCKS: Meaning.RELEASE, LEADERS: Meaning.FOLLOWER}
 _NOUNS = {LOCKS: "hold", LEADERS: "leadership"}
-# A key with one of these words measures or describes something, or is new for each hold. It names no lock or group.
-_DESCRIPTIVE = word_set(
-    "token fence fencing nonce uuid request req trace span correlation seq sequence index count counter votes quorum "
-    "majority attempt attempts retries try elapsed duration wait waited held latency took ms ns us seconds sec time "
-    "level logger module func function line lineno caller reason cause old prev previous from last addr address "
-    "ip port url version value priority iteration iter"
-)
-_SCOPES = word_set(
-    "cluster partition ring election lease service topic zone region set name namespace scope job run trial seed "
-    "scenario episode test tenant db database table file path account row slot room queue"
-)
-_ROUNDS = frozenset({"round", "electionround", "election", "phase"})
-_READ_FIELDS = ("node", "event", "ts", "lc", "vc", "clock", "text", "success", "mode", "ttl", "permits", "role", "term")
-
-
-class Objection(NamedTuple):
-    """A reason to doubt a verdict, and the options that would remove it."""
-
-    problem: str
-    suggestion: Suggestion
-    otherwise: str = ""
 
 
 class Weighed(NamedTuple):
@@ -85,8 +61,8 @@ def weighed(finding: TraceFinding, reading: Reading) -> Weighed:
     tests = {TraceOutcome.REJECTED: _OF_REJECTIONS, TraceOutcome.ACCEPTED: _OF_ACCEPTANCES}.get(finding.outcome, ())
     for test in tests:
         found = test(finding, topic, reading)
-        if isinstance(found, Weighed):
-            return found
+        if isinstance(found, Reading):
+            return weighed(found.finding(finding.check) or finding, found)
         if found is not None:
             doubt = Doubt(Cause.AMBIGUOUS, found.problem, found.otherwise)
             if finding.outcome is TraceOutcome.ACCEPTED:
@@ -100,90 +76,7 @@ def _is_only_a_tie_in_time(finding: TraceFinding, topic: Topic) -> bool:
     return finding.kind == DUPLICATE and any(map(never_falls, topic.sources.get("guessed lc", ())))
 
 
-def _finding_under(reading: Reading, check: str) -> TraceFinding | None:
-    findings = (finding for result in reading.report().traces for finding in result.findings if finding.check == check)
-    return max(findings, key=lambda finding: finding.outcome is TraceOutcome.REJECTED, default=None)
-
-
-# --- Keys that were not read ---
-
-
-def _unread_keys(recognition: Recognition, rows: list[int]) -> Iterator[Column]:
-    """Yield the keys that may tell some records apart, since they are names rather than measures."""
-    read = {column.source for topic in recognition.topics for columns in topic.sources.values() for column in columns}
-    for source in recognition.survey.keys:
-        column = recognition.survey.columns[source]
-        words = set(words_in(column.key))
-        is_known = any(rank_of_key(column.key, field) is not None for field in _READ_FIELDS)
-        is_scope = bool(words & _SCOPES)
-        if source in read or column in recognition.nodes.columns or words & _DESCRIPTIVE or (is_known and not is_scope):
-            continue
-        if column.covers(rows) and column.is_scalar_at(rows) and len(names := column.names_at(rows)) > 1:
-            is_number = all(type(column.values[row]) is int for row in rows)
-            is_name = is_scope or "id" in words or plain_name(column.key) in _ROUNDS
-            if is_name or not (is_number or any(name.count(" ") > 1 for name in names)):
-                yield column
-
-
-def _unnamed_lock(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | Weighed | None:
-    """Try each unread key that is equal within each hold as the name of the lock."""
-    recognition = reading.recognition
-    if topic.check != LOCKS or topic.sources["lock"] or topic.is_of_critical_section:
-        return None
-    acquires = set(topic.events.rows(Meaning.ACQUIRE) if topic.events else topic.rows).intersection(topic.rows)
-    releases = set(topic.rows) - acquires
-
-    def holds(column: Column, rows: set[int]) -> set[tuple[str | None, str]]:
-        return {(recognition.nodes.names.get(row), str(column.values[row])) for row in rows if row in column.values}
-
-    keys = [one for one in _unread_keys(recognition, sorted(acquires)) if holds(one, releases) <= holds(one, acquires)]
-    one_lock = Suggestion("there is only one lock", fields={"lock": '"lock"'})
-    options = [Suggestion(f"`{key.source}` names the lock", fields={"lock": key.source}) for key in keys]
-    return _by_other_readings(finding, reading, options, one_lock)
-
-
-def _unnamed_group(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | Weighed | None:
-    """Try each unread key of the leaders as their group, as the term, or as the name of the leader."""
-    recognition = reading.recognition
-    if topic.check != LEADERS or "group" in reading.options.fields:
-        return None
-    nodes = recognition.nodes.names
-    rows = [row for row in topic.rows if row in topic.beginnings]
-    options = []
-    for key in _unread_keys(recognition, rows):
-        of_nodes = {(nodes[row], str(value)) for row, value in key.values.items() if row in nodes}
-        describes_nodes = len(of_nodes) == len(key.names_at(key.values)) == len(dict(of_nodes))
-        if plain_name(key.key) in _ROUNDS and not topic.sources["term"]:
-            options.append(Suggestion(f"`{key.source}` is the term", fields={"term": key.source}))
-        elif _SCOPES.intersection(words_in(key.key)) or not describes_nodes:
-            options.append(Suggestion(f"each `{key.source}` has its own leader", fields={"group": key.source}))
-    for source in recognition.survey.keys if topic.events and not topic.sources["leader"] else ():
-        key = recognition.survey.columns[source]
-        names_nodes = key.covers(rows) and key.names_at(rows) <= set(nodes.values())
-        is_about_others = names_nodes and any(str(key.values[row]) != nodes.get(row) for row in rows)
-        if is_about_others and {"leader", "elected", "chosen", "new", "id", "winner"}.issuperset(words_in(key.key)[:1]):
-            options.insert(0, Suggestion(f"`{source}` names the leader", fields={"leader": source}))
-    return _by_other_readings(finding, reading, options, Suggestion("there is one election", fields={"group": '"all"'}))
-
-
-def _by_other_readings(
-    rejection: TraceFinding, reading: Reading, others: list[Suggestion], as_read: Suggestion
-) -> Objection | Weighed | None:
-    """Object if another reading does not reject. If all do, prefer the last, since its witnesses conflict in both."""
-    confirmed = None
-    for other in others[:_MAX_OTHER_READINGS]:
-        other_reading = reading.under(other)
-        finding = _finding_under(other_reading, rejection.check)
-        if finding is not None and finding.outcome is TraceOutcome.REJECTED:
-            confirmed = weighed(finding, other_reading)
-            continue
-        # A reading under which nothing is left to compare is the less likely one.
-        first, second = (other, as_read) if finding and finding.outcome is TraceOutcome.ACCEPTED else (as_read, other)
-        ((field, source),) = second.fields.items()
-        shown = f"'{source}'" if '"' in source else source
-        problem = f"This is no violation if {other.assumes}."
-        return Objection(problem, first, f"If {second.assumes}, pass --field {field}={shown}.")
-    return confirmed
+# --- Statuses that were not read ---
 
 
 def _semaphore(_: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
@@ -262,7 +155,7 @@ def _expiry(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection 
         never = Suggestion("the lock never expires", fields={"ttl": "null"})
         return Objection(problem, never, "If it does, record the times, and pass --lease.")
     expires = Suggestion(f"the lock expires after {lease}", lease=lease)
-    within_lease = _finding_under(reading.under(expires), LOCKS)
+    within_lease = reading.under(expires).finding(LOCKS)
     overlaps = within_lease and within_lease.outcome is TraceOutcome.REJECTED and within_lease.kind != OUTLASTS_LEASE
     is_certain = overlaps and unit_of_key(ttls[0].key)
     return None if is_certain else Objection(problem, expires, "If it never does, pass --field ttl=null.")
@@ -302,23 +195,6 @@ def _event_in_a_sentence(_: TraceFinding, topic: Topic, reading: Reading) -> Obj
     return None
 
 
-def _several_holders_in_a_node(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | Weighed | None:
-    """Object if an unread key, such as a task, may tell apart two holders that were read as one reentrant holder."""
-    recognition = reading.recognition
-    if topic.check != LOCKS or not finding.counts.get(REPEATED_ACQUIRES) or "node" in reading.options.fields:
-        return None
-    node = ' + "/" + '.join(column.source for column in recognition.nodes.columns)
-    for key in list(_unread_keys(recognition, topic.rows))[:_MAX_OTHER_READINGS]:
-        finer = Suggestion(
-            f"each `{key.source}` is a holder of its own", fields={"node": f'{node} + "/" + {key.source}'}
-        )
-        other = _finding_under(reading.under(finer), LOCKS)
-        if other is not None and other.outcome is TraceOutcome.REJECTED:
-            problem = f"A node acquires a lock that it holds, with another `{key.source}`."
-            return Objection(problem, finer, "If the lock is reentrant, name the node with --field.")
-    return None
-
-
 # --- Clocks ---
 
 
@@ -354,15 +230,16 @@ def _unread_clock_event(finding: TraceFinding, topic: Topic, reading: Reading) -
 
 
 _IF_HARMLESS = "If it is none, give it the meaning `ignore`."
-_Test = Callable[[TraceFinding, Topic, Reading], Objection | Weighed | None]
+_Test = Callable[[TraceFinding, Topic, Reading], Objection | Reading | None]
 _OF_REJECTIONS: tuple[_Test, ...] = (
     _guessed_clock,
     _unread_clock_event,
+    unread_keys.several_runs,
     _semaphore,
     _unclear_outcome,
-    _unnamed_lock,
-    _unnamed_group,
+    unread_keys.unnamed_lock,
+    unread_keys.unnamed_group,
     _unread_ending,
     _expiry,
 )
-_OF_ACCEPTANCES: tuple[_Test, ...] = (_event_in_a_sentence, _several_holders_in_a_node)
+_OF_ACCEPTANCES: tuple[_Test, ...] = (_event_in_a_sentence, unread_keys.several_holders_in_a_node)

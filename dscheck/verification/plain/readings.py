@@ -9,6 +9,7 @@ from itertools import islice
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.errors import no_event
 from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.plain.recognition import Recognition, recognize
 from dscheck.traces.logs.plain.records import SAMPLE, Record, records_of
@@ -106,6 +107,15 @@ class Reading:
         if mapping is not None and not self.recognition.topics:
             words = dict(self.options.words)
         return self._verify(self.files, replace(self.options, reading=reading, format=None, words=words))
+
+    @cached_property
+    def _recognized_report(self) -> TraceReport:
+        return self.report()
+
+    def finding(self, check: str) -> TraceFinding | None:
+        """Return the finding of a check by the recognized mapping. Of several runs, a rejected one counts."""
+        findings = (one for result in self._recognized_report.traces for one in result.findings if one.check == check)
+        return max(findings, key=lambda finding: finding.outcome is TraceOutcome.REJECTED, default=None)
 
     @cached_property
     def ordinary_report(self) -> TraceReport:

@@ -87,6 +87,26 @@ LOCKS = {
         "rejected",
     ),
     "a failed release": ("a:lock_acquired; b:lock_acquired; a:lock_released ok=false", "unknown -> rejected"),
+    "a state on every line": (
+        (
+            "a:x lock=L state=acquired; a:x lock=L state=acquired; a:x lock=L state=released; "
+            "b:x lock=L state=acquired; a:x lock=L state=released"
+        ),
+        "accepted",
+    ),
+    "the length of a hold": ("a:lock_acquired; b:lock_acquired; a:lock_released hold=0.5", "rejected"),
+    "a name in two keys": (
+        (
+            "a:lock_acquired t1=x t2=x; b:lock_acquired t1=x t2=y; c:lock_acquired t1=y t2=x; "
+            "a:lock_released t1=x t2=x; b:lock_acquired t1=x t2=x"
+        ),
+        "unknown -> accepted",
+    ),
+    "several runs": (
+        "a:acquire lock=L run=1; a:release lock=L run=1; b:acquire lock=L run=1; a:acquire lock=L run=2",
+        "unknown -> accepted",
+    ),
+    "a job beside the name": ("a:acquire lock=L job=x; b:acquire lock=L job=y; a:release lock=L job=x", "rejected"),
     "a theft": (f"{HANDOVER}; b:lock_stolen", "accepted with a warning"),
 }
 NODES = {
@@ -100,6 +120,13 @@ NODES = {
     ),
     "unread holders in a node": (
         "a:enter_cs coro=x; a:enter_cs coro=y; a:exit_cs coro=x; a:exit_cs coro=y; b:enter_cs coro=x; a:x",
+        "unknown -> rejected",
+    ),
+    "threads beside clocks": (
+        (
+            f"{PING}; a:enter_cs thread=x; a:enter_cs thread=y; a:exit_cs thread=x; a:exit_cs thread=y; "
+            "b:enter_cs thread=x"
+        ),
         "unknown -> rejected",
     ),
     "an event without a node": (f"{HANDOVER}; event=lock_acquired", "refused"),
@@ -141,6 +168,10 @@ LEADERS = {
         "unknown -> rejected",
     ),
     "a crash within a term": ("a:became_leader term=1; a:crash; b:became_leader term=1", "rejected"),
+    "a poll": (
+        "t=1 pod=b status=follower; t=1 pod=a status=leader; t=2 pod=b status=leader; t=2 pod=a status=follower",
+        "unknown",
+    ),
     "flags": ("@1 pod=a is_leader=true; @2 pod=b is_leader=true", "rejected"),
 }
 CLOCKS = {
@@ -171,6 +202,7 @@ CLOCKS = {
     "a send that counts for its own node": ("b:send lamport=1; a:send lamport=5; b:recv lamport=2", "unknown"),
     "a clock that goes back": (f"{PING}; b:local lamport=3", "rejected"),
     "a restart": (f"{PING}; b:restart; b:local lamport=1", "unknown -> rejected"),
+    "a further run": ("a:send run=1 lamport=5; b:recv run=1 lamport=6; a:send run=2 lamport=1", "unknown"),
     "a line without a tick": (f"{PING}; b:local lamport=6; b:local lamport=9", "accepted"),
     "a receive without a tick": (f"b:local lamport=6; {PING}", "rejected"),
     "stamps": ("a:send to=b lamport=5; b:recv from=a lamport=5", "unknown"),
@@ -267,3 +299,9 @@ def test_an_unread_ending_is_found_among_many_like_it(tmp_path):
     early = "; ".join(f"c:crash step={step}" for step in range(1500))
     path = written(f"{early}; c:enter_cs; c:crash step=7; b:enter_cs; b:exit_cs; c:x", tmp_path)
     assert summary(verify([path], parse_options([path]))) == "unknown"
+
+
+def test_a_failure_that_first_occurs_late_is_read(tmp_path):
+    early = "; ".join(["a:lock_acquired ok=1; a:lock_released ok=1; b:lock_acquired ok=1; b:lock_released ok=1"] * 300)
+    path = written(f"{early}; a:lock_acquired ok=1; b:lock_acquired ok=0", tmp_path)
+    assert summary(verify([path], parse_options([path]))) == "accepted"

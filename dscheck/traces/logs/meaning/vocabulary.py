@@ -192,7 +192,7 @@ NAME_ROWS: tuple[tuple[Name, str, str], ...] = (
     (Name(Meaning.FOLLOWER), "lost released revoked resigned resign ended relinquished", _LEADERSHIP),
     (Name(Meaning.FOLLOWER), "resigned resign step_down stepped_down demoted", _LEADER),
     (Name(Meaning.FOLLOWER), "step_down stepped_down stepping_down steps_down stopped_leading", ""),
-    (Name(Meaning.ACQUIRE, is_strong=False), "acquired locked enter entered", ""),
+    (Name(Meaning.ACQUIRE, is_strong=False), "acquired locked held enter entered", ""),
     (Name(Meaning.ACQUIRE, Form.GRANTED, is_strong=False), "granted grant", ""),
     (Name(Meaning.ACQUIRE, Form.COMMAND, is_strong=False), "acquire lock", ""),
     (Name(Meaning.RELEASE, is_strong=False), "released release unlocked unlock exit exited leave left", ""),

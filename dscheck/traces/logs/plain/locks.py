@@ -17,12 +17,13 @@ from dscheck.traces.logs.plain.topic import LOCKS, Topic, copied, meanings, orig
 SECTION = "the critical section"  # the name of the lock that `enter_cs` acquires
 _ONLY_LOCK = "the lock"
 _TOPIC_KEYS = frozenset({"lock", "mutex", "cs", "critical"})
+_STATE_KEYS = frozenset({"state", "status"})
 _ACQUIRES_BY_RANK = (Form.DONE, Form.GRANTED, Form.COMMAND)
 
 
 def recognize_locks(survey: Survey) -> Topic | None:
     """Return the reading of the locks of an input, if it has any."""
-    native = next((column for column in survey.columns.values() if column.key.lower() == "hold"), None)
+    native = next((column for column in survey.columns.values() if _is_native_hold(column)), None)
     options = [_counting_names(survey, events) for events in survey.events_of(Meaning.ACQUIRE, Meaning.RELEASE)]
     options = [(events, is_strong) for events, is_strong in options if events.spellings(Meaning.ACQUIRE)]
     if not options:
@@ -45,6 +46,8 @@ def recognize_locks(survey: Survey) -> Topic | None:
             "other.shared", events.column, {value: True for value in events.names if "read" in words_in(value)}
         ),
     ]
+    if _STATE_KEYS.intersection(words_in(events.column.key)):  # Each line repeats the state, so none nests a hold.
+        rules += translated("other.observes", events.column, dict.fromkeys(events.names, True))
     for column in modes:
         rules += translated("other.shared", column, dict.fromkeys(_shared_values(column), True))
     for column in outcomes:
@@ -59,6 +62,11 @@ def recognize_locks(survey: Survey) -> Topic | None:
     acquires = frozenset(events.rows(Meaning.ACQUIRE)).intersection(rows)
     is_weak = not (is_strong or LOCKS in survey.stated.checks)
     return Topic(LOCKS, rules, phrases, rows, events, sources, acquires, is_weak=is_weak)
+
+
+def _is_native_hold(column: Column) -> bool:
+    """Return whether a column is the field `hold`, and not the length of a hold."""
+    return column.key.lower() == "hold" and any(isinstance(value, bool) for value in column.values.values())
 
 
 def _counting_names(survey: Survey, events: Events) -> tuple[Events, bool]:
@@ -134,13 +142,20 @@ class _Failed(str):
 
 
 def _failures(column: Column, rows: list[int]) -> list[str]:
-    return sorted({spelled(column.values[row]) for row in rows if is_failure(column, row)})
+    """Return the values that mean a failure. The sample omits a record that differs from the others only in a 0."""
+    failures = {spelled(column.values[row]) for row in rows if is_failure(column, row)}
+    has_ones = any(type(column.values.get(row)) is int for row in rows) and not _is_status_code(column)
+    return sorted(failures | {"0"} if has_ones else failures)
+
+
+def _is_status_code(column: Column) -> bool:
+    return plain_name(column.key) in ("status", "result", "outcome")
 
 
 def is_failure(column: Column, row: int) -> bool:
     """Return whether a column says that the attempt in a record has failed. Under `status`, 0 may well be a success."""
     value = column.values.get(row)
-    if type(value) is int and plain_name(column.key) in ("status", "result", "outcome"):
+    if type(value) is int and _is_status_code(column):
         return False
     return isinstance(value, _Failed) or (value is not None and plain_name(str(value)) in FAILURES)
 

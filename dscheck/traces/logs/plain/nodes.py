@@ -23,7 +23,9 @@ class Nodes(NamedTuple):
     columns: list[Column]
 
 
-def recognize_nodes(survey: Survey, rows: list[int], messages: Events | None, holds: Events | None) -> Nodes:
+def recognize_nodes(
+    survey: Survey, rows: list[int], messages: Events | None = None, holds: Events | None = None
+) -> Nodes:
     """Find the nodes. Some of the `rows`, which are the events, may remain without one.
 
     Args:

@@ -16,7 +16,7 @@ from dscheck.traces.logs.plain.nodes import Nodes, recognize_nodes
 from dscheck.traces.logs.plain.records import Record
 from dscheck.traces.logs.plain.survey import Column, Stated, Survey
 from dscheck.traces.logs.plain.times import are_interleaved, counts_ticks, never_falls, time_column
-from dscheck.traces.logs.plain.topic import LEADERS, Topic, origin, translated
+from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic, origin, translated
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE
 from dscheck.traces.logs.syntax.writer_labels import normalized
 
@@ -46,9 +46,8 @@ class Recognition:
     @cached_property
     def without_node(self) -> list[int]:
         """The records that are events, but have no node."""
-        reported = {row for topic in self.topics for column in topic.sources.get("leader", ()) for row in column.values}
         rows = {row for topic in self.topics for row in topic.rows}
-        return sorted(rows - self.nodes.names.keys() - reported)
+        return sorted(rows - self.nodes.names.keys() - _reports(self.topics))
 
     @cached_property
     def has_lines_in_order(self) -> bool:
@@ -63,15 +62,18 @@ class Recognition:
     @property
     def is_ordered_by_lines(self) -> bool:
         """Whether the order of the lines decides, since there are no times, or only ticks that agree with it."""
-        has_intervals = any("enter" in topic.sources for topic in self.topics)
+        has_intervals = any(topic.has_intervals for topic in self.topics)
         agrees = self.time is None or (counts_ticks(self.time) and never_falls(self.time))
-        return self.has_lines_in_order and agrees and not has_intervals
+        # A poll of all nodes lists their roles in no order, so at one tick a new leader may precede the old one.
+        are_polls = self.time is not None and any(topic.check == LEADERS and not topic.events for topic in self.topics)
+        return self.has_lines_in_order and agrees and not (has_intervals or are_polls)
 
     @property
     def has_two_orders(self) -> bool:
         """Whether small integers, which may be Lamport clocks, contradict the order of the lines."""
-        is_guessed = self.time is not None and "ts" not in self.survey.stated.fields and counts_ticks(self.time)
-        return is_guessed and self.has_lines_in_order and not self.is_ordered_by_lines
+        if self.time is None or "ts" in self.survey.stated.fields:
+            return False
+        return self.has_lines_in_order and counts_ticks(self.time) and not never_falls(self.time)
 
     def without_times(self) -> "Recognition":
         """Return the reading in which only the lines order the events."""
@@ -179,29 +181,46 @@ def recognize(records: Sequence[Record], container: str, stated: Stated) -> Reco
         TraceError: no record has a value for one of the stated fields.
     """
     survey = Survey(records, stated)
-    messages = recognize_messages(survey)
-    locks = recognize_locks(survey)
-    found = [topic for topic in (locks, recognize_leaders(survey, container)) if topic]
-    read = [topic for topic in found if not topic.is_weak] or found
-    reported = {row for topic in read for column in topic.sources.get("leader", ()) for row in column.values}
-    rows = sorted({row for topic in read for row in topic.rows} - reported)
-    # The clocks need the nodes, to see how they tick. So the nodes are first those of the messages.
-    clocked = [row for field in ("lc", "vc") for column in survey.candidates(field) for row in column.values]
-    of_clocks = sorted({*rows, *(messages.rows() if messages else clocked)})
-    every = list(range(len(records)))
-    nodes = recognize_nodes(survey, of_clocks or sorted(reported) or every, messages, None)
-    clocks = recognize_clocks(survey, messages, nodes.names)
-    if clocks is None or (clocks.is_weak and read):
-        is_only_locks = locks is not None and read == [locks]
-        nodes = recognize_nodes(
-            survey, rows or sorted(reported) or every, None, locks.events if locks and is_only_locks else None
-        )
+    found = [topic for topic in (recognize_locks(survey), recognize_leaders(survey, container)) if topic]
+    of_holders = [topic for topic in found if not topic.is_weak] or found
+    nodes, clocks = _nodes_and_clocks(survey, of_holders)
     found += filter(None, [clocks])
     topics = tuple(topic for topic in found if not topic.is_weak)
-    timed = sorted({row for topic in topics for row in topic.rows if topic is not clocks or len(topics) == 1})
-    own_clocks = (
-        [column for column in clocks.sources["lc"] if column not in clocks.sources["guessed lc"]] if clocks else []
-    )
-    has_intervals = any("enter" in topic.sources for topic in topics)
-    time = None if has_intervals else time_column(survey, timed, own_clocks)
+    time = None
+    if not any(topic.has_intervals for topic in topics):
+        timed = [topic for topic in topics if topic is not clocks] or topics
+        lamport = clocks.sources["lc"] if clocks and not clocks.sources["guessed lc"] else []
+        time = time_column(survey, sorted({row for topic in timed for row in topic.rows}), lamport)
     return Recognition(survey, container, topics, tuple(topic for topic in found if topic.is_weak), nodes, time)
+
+
+def _nodes_and_clocks(survey: Survey, of_holders: list[Topic]) -> tuple[Nodes, Topic | None]:
+    """Recognize these together: clocks need the nodes, to see how they tick, and their events then need a node too.
+
+    Args:
+        of_holders: the topics of locks and leaders.
+    """
+    reported = _reports(of_holders)
+    rows = {row for topic in of_holders for row in topic.rows} - reported
+    otherwise = sorted(reported) or list(range(len(survey.records)))
+    messages = recognize_messages(survey)
+    clocked = [row for field in ("lc", "vc") for column in survey.candidates(field) for row in column.values]
+    nodes = recognize_nodes(survey, sorted(rows.union(messages.rows() if messages else clocked)) or otherwise, messages)
+    clocks = recognize_clocks(survey, messages, nodes.names)
+    is_excluded = survey.stated.checks and {LOCKS, LEADERS}.issuperset(survey.stated.checks)
+    if clocks and is_excluded and not nodes.names.keys() >= set(clocks.rows):
+        clocks = None
+    if clocks is None or (clocks.is_weak and of_holders):
+        holds = of_holders[0].events if [topic.check for topic in of_holders] == [LOCKS] else None
+        nodes = recognize_nodes(survey, sorted(rows) or otherwise, holds=holds)
+    return nodes, clocks
+
+
+def _reports(topics: Sequence[Topic]) -> set[int]:
+    """Return the records that name their leader, and so need no other node."""
+    return {
+        row
+        for topic in topics
+        for column in topic.sources.get("leader", ())
+        for row in topic.beginnings & column.values.keys()
+    }

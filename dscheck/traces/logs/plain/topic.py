@@ -46,6 +46,11 @@ class Topic:
     is_weak: bool = False
 
     @property
+    def has_intervals(self) -> bool:
+        """Whether each of its records is a whole hold, with the times of its entry and its exit."""
+        return "enter" in self.sources
+
+    @property
     def is_of_critical_section(self) -> bool:
         """Whether all its acquires enter a critical section, of which there is only one."""
         acquires = (
