@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 import pytest
 
+import dscheck
 from tests.support.fixtures.manual import ROOT, abridged
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the commands are for a POSIX shell")
@@ -66,9 +67,26 @@ def without_installation(command: Command) -> Command:
 
 
 def test_spec_shown_is_the_shipped_one():
-    (shown,) = [text for _, language, text in BLOCK.findall(README) if language == "dsc"]
+    shown, _ = [text for _, language, text in BLOCK.findall(README) if language == "dsc"]
     shipped = (ROOT / "specs" / "payment.dsc").read_text("utf-8")
     assert shown == re.sub(r"(?m)^#.*\n", "", shipped)
+
+
+@pytest.mark.second_tier
+def test_the_timing_block_has_the_answer_shown():
+    _, block = [text for _, language, text in BLOCK.findall(README) if language == "dsc"]
+    (answer,) = [text for mark, _, text in BLOCK.findall(README) if mark == "answer"]
+    assert answer in str(dscheck.check_text(block))
+
+
+@pytest.mark.second_tier
+def test_the_tests_shown_pass(monkeypatch):
+    (text,) = [text for _, language, text in BLOCK.findall(README) if language == "python"]
+    monkeypatch.chdir(ROOT)
+    names = {}
+    exec(text, names)
+    tests = [function for name, function in names.items() if name.startswith("test_")]
+    assert [test() for test in tests] == [None, None]
 
 
 @pytest.mark.second_tier
