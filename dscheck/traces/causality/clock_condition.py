@@ -29,7 +29,7 @@ from dscheck.traces.events.packed_events import kinds_of
 from dscheck.traces.finding import Fault, Witness
 from dscheck.traces.wording.event_descriptions import described, entries, placed
 
-COUNTED = "too few earlier sends"  # the kind of fault of rule 2, if the messages have no ids
+COUNTED = "clock behind a send"  # the kind of fault of rule 2, if the messages have no ids
 UNCLEAR_CLOCK = "unclear clock"
 
 
@@ -165,8 +165,7 @@ class Clocks:
 
     def _is_beyond(self, receives: Numbers, sends: Numbers) -> Marks:
         later, earlier = self._values[receives], self._values[sends]
-        beyond: Marks = (later > earlier if self._is_scalar else later >= earlier).all(axis=1)
-        return beyond
+        return np.asarray((later > earlier if self._is_scalar else later >= earlier).all(axis=1))
 
     def _below_send(self, channels: list[Channel], messages: Messages) -> Fault | None:
         # The clocks of one sender form a chain, and so do all Lamport clocks. Vectors of several senders do not.
@@ -188,10 +187,14 @@ class Clocks:
             reason = f"{self._at_clock(event)}, but its send ({send.place}) already has {self._shown(send)}"
             return self._fault(NOT_AFTER_SEND, reason, event, send)
         origin = f" from {pair.channel.sender}" if pair.channel.sender else ""
-        reason = (
-            f"{self._at_clock(event)}. It has then received {counted(pair.number, 'such message')}{origin}, but that "
-            f"clock follows fewer sends: the one at {send.place} already has {self._shown(send)}"
-        )
+        received = f"It has then received {counted(pair.number, 'such message')}{origin}"
+        if pair.number == 1:
+            reason = f"{self._at_clock(event)}, but even the earliest such send ({send.place}) has {self._shown(send)}"
+        else:
+            reason = (
+                f"{self._at_clock(event)}. {received}, but that clock follows fewer sends: "
+                f"the one at {send.place} already has {self._shown(send)}"
+            )
         return self._fault(COUNTED, reason, event, send)
 
     def _with_too_few_sends(self, channel: Channel) -> list[Pair]:
