@@ -96,7 +96,10 @@ def test_pipe_is_read_again_after_a_partial_reading():
 
 @pytest.mark.parametrize(
     ("log", "options", "code"),
-    [(f"{RULES}/lost_job.log", f"{JOBS} --mapping {RULES}/jobs.map", 3), ("traces/register.jsonl", "", 0)],
+    [
+        (f"{RULES}/lost_job.log", f"{JOBS} --mapping {RULES}/jobs.map", 3),
+        ("traces/register.jsonl", "--checks linearizability", 0),
+    ],
 )
 def test_full_disk_gives_unknown_only_if_a_pipe_is_read_again(tmp_path, monkeypatch, log, options, code):
     def write(*_):

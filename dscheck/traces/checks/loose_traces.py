@@ -124,7 +124,8 @@ def _for_each_reader(trace: Trace, check: Check) -> TraceFinding:
     locks = tuple(sorted(filter(None, events.distinct("lock"))))
     tested = f"{counted(holds.count(True), 'hold')} of {counted(len(locks), 'lock')}, of which shared ones may overlap"
     evidence = Evidence(int(events.marks("holds").sum()), locks)
-    return accepted(mutual_exclusion.CHECK, tested, *findings[0].assumptions, evidence=evidence)
+    assumptions = (text for text in findings[0].assumptions if isinstance(text, Assumption))
+    return accepted(mutual_exclusion.CHECK, tested, *assumptions, evidence=evidence)
 
 
 def with_plain_claims(trace: Trace) -> Trace:

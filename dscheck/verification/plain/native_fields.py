@@ -47,7 +47,7 @@ def combined(ordinary: TraceReport, plain: TraceReport, recognition: Recognition
 
 def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition) -> TraceResult:
     recognized = {finding.check: finding for finding in plain.findings}
-    findings = []
+    findings: list[TraceFinding] = []
     notes = []
     for finding in ordinary.findings:
         topic = recognition.topic(finding.check)

@@ -108,7 +108,7 @@ def meaning_within(sentence: str) -> Meaning | None:
 def likely_meanings(names: Iterable[str]) -> dict[str, Meaning]:
     """Guess which names acquire and release, lead, or send and receive. It is for a suggestion only."""
     usable = [name for name in names if len(words_in(name)) <= _MAX_WORDS_OF_NAME and not _has(name, _OWN_ENDINGS)]
-    guessed = {}
+    guessed: dict[Meaning, str | None] = {}
     for meaning, stems in _GUESSES.items():
         is_of_messages = meaning in (Meaning.SEND, Meaning.RECV)
         matching = (name for name in usable if _has(name, stems) and (is_of_messages or not is_harmless(name)))

@@ -7,7 +7,8 @@ from typing import Any
 
 from dscheck.base.limits import LimitReached
 from dscheck.base.wording import hint
-from dscheck.traces.account import Cause
+from dscheck.traces.account import Cause, Subject
+from dscheck.traces.checks import subjects_of
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
@@ -24,6 +25,7 @@ from dscheck.verification.runner.supervision import unreadable
 from dscheck.version import version
 
 Verify = Callable[[Sequence[str | Trace], VerifyOptions], TraceReport]
+_RECOGNIZED = frozenset({Subject.LOCKS, Subject.ROLES, Subject.MESSAGES})
 _ONLY_NATIVE = ("format", "f", "vars", "vv", "dot")  # a header, or values that JSON would not keep as they are
 
 
@@ -48,6 +50,8 @@ def verify_with_recognition(sources: Sequence[str | Trace], options: VerifyOptio
         return verify(sources, options)
     for field in options.fields:
         _require_known_field(field)
+    if options.checks and not options.fields and not any(subjects_of(name) & _RECOGNIZED for name in options.checks):
+        return verify(sources, options)
     files = [source for source in sources if isinstance(source, str)]
     ordinary = None
     try:

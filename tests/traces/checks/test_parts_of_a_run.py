@@ -33,7 +33,7 @@ SETTINGS: dict[str, tuple[dict[str, Any], str]] = {
     "delay_min": ({"delay": {"min": 5}}, "`delay_min`"),
     "delay_max": ({"delay": {"max": 5}}, "`delay_max`"),
     "init": ({"init": {"value": False}}, "`init.value`"),
-    **{name: ({name: True}, f"`{name}`") for name in ("gaps", "crashes", "sends_only")},
+    **{name: ({name: True}, f"`{name}`") for name in ("gaps", "crashes", "loose", "sends_only")},
     **{name: ({name: "x"}, f"`{name}`") for name in ("spec", "check", "model")},
     **{name: ({name: ["x"]}, f"`{name}: x`") for name in ("hidden", "ignore", "delivery")},
     **{name: ({name: {"x": "y"}}, f"`{name}.x`") for name in ("set", "words", "processes")},

@@ -121,7 +121,7 @@ def _falls(survey: Survey, nodes: dict[int, str]) -> int:
         for row in sorted(column.values.keys() & nodes.keys()):
             value = column.values[row]
             vector = [value] if type(value) is int else vector_of(value) or []
-            entries: dict[object, int] = dict(enumerate(vector)) if isinstance(vector, list) else {**vector}
+            entries: dict[object, int] = dict(enumerate(vector)) if isinstance(vector, list) else dict(vector.items())
             falls += any(entries.get(name, 0) < count for name, count in last.get(nodes[row], {}).items())
             last[nodes[row]] = entries
     return falls

@@ -1,6 +1,7 @@
 """Reads the records of a file that may be a plain trace, without interpreting them."""
 
 import json
+import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
@@ -26,7 +27,7 @@ from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 SAMPLE = 1000  # records of each file that are all read. Of the others, only those of a new shape are.
 _MAX_DEPTH = 2
 _MAX_SHAPES = 20_000
-_NUMBERS = lazy_pattern(rb"[0-9][\w.:-]*+")  # what follows a digit within a number, a date or an id
+_NUMBERS = re.compile(rb"[0-9][\w.:-]*+")  # what follows a digit within a number, a date or an id
 _BARE_KEY = lazy_pattern(r"@?[A-Za-z_][\w-]*")
 _CONTAINERS = {"native": "log", "log": "log", "ndjson": "log", "json": "json", "csv": "csv"}
 _LOGGER_LOCATION = lazy_pattern(r"\A\S+\.\w+:\d+\s+(?:[-|:]\s+)?")  # `locks.py:28 ` before the message
@@ -81,6 +82,7 @@ def records_of(file: str, container: str, files: tuple[str, ...], *, only_sample
     """
     source = open_source(file)
     shapes = _Shapes(is_enabled=only_sample)
+    logged: Iterator[tuple[int, LogRecord]]
     if container == "csv":
         rows = csv_table.rows_of(source, _Shapes(is_enabled=only_sample).new_rows)
         logged = ((line, row) for line, row in rows if shapes.is_new(",".join(row.values()).encode()))
@@ -142,7 +144,7 @@ def _parsed_lines(source: Source, container: str, shapes: _Shapes) -> Iterator[t
 
 
 def _values(record: LogRecord) -> dict[str, Any]:
-    values = {}
+    values: dict[str, Any] = {}
     for key, logged in record.items():
         value = logged
         if key == TEXT:

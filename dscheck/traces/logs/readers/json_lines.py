@@ -323,7 +323,7 @@ def _unread_clocks(unknown: Mapping[str, Place]) -> Iterator[UnreadClock]:
     """Yield a note for each key such as `lamport`, which the native format calls otherwise."""
     for key, place in unknown.items():
         for field in ("lc", "vc"):
-            if isinstance(key, str) and rank_of_key(key, field) is not None:
+            if rank_of_key(str(key), field) is not None:
                 yield UnreadClock.of(key, field, place)
 
 

@@ -122,7 +122,7 @@ def _lists_in_object(members: Mapping[str, Any], path: Path, place: Place) -> Li
     by_name = [key for key in found if normalized(key) in _EVENT_LISTS]
     by_process = [key for key, lists in found.items() if None not in lists.values()]
     if len(chosen := by_name or by_process) > 1:
-        keys = listed(f"`{key}`" for key in chosen)
+        keys = listed((f"`{key}`" for key in chosen), 5)
         raise TraceError(place, f"the events may be in {keys}", f"extract one of them, as with `jq .{chosen[0]}`")
     if chosen:
         return found[chosen[0]]

@@ -49,7 +49,7 @@ MALFORMED = {
     "deep nesting": ("jepsen-edn", written("[" * 101 + "]" * 101), "too deeply"),
     "empty history": ("jepsen-edn", "[]\n", "no operation"),
     "number for an operation": ("jepsen-edn", READ + "7\n", "expected an operation"),
-    "no process": ("jepsen-edn", "{:type :invoke, :f :read}\n", "no :process"),
+    "no process": ("jepsen-edn", "{:type :invoke, :f :read}\n" * 2, "no :process"),
     "unknown type": ("jepsen-json", lines(READ_IN_JSON | {"type": "done"}), ":type"),
     "list for a function": ("jepsen-json", lines(READ_IN_JSON | {"f": ["read"]}), ":f"),
     "time beyond 64 bits": ("jepsen-json", lines(READ_IN_JSON | {"time": 2**63}), ":time"),

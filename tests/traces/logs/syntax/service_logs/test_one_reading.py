@@ -64,10 +64,10 @@ def test_keys_are_neither_split_nor_joined(verified, written, read, result):
         [
             (["node=b. role=follower term=5", '{"node":"b.","role":"follower","term":3}'], "unknown"),
             (["node=b role=non-leader new_role=leader term=2"], "unknown"),
-            (["node=b role=not_leader term=2", 'node=b term=2 msg="won election"'], "unknown"),
+            (["node=b role=not_leader term=2", 'node=b term=2 msg="won election"'], "rejected"),
             (["node=b role=leader->follower term=2"], "accepted"),
             (['node=b msg="won election, term=2"', "node=b role=leader term=3"], "unknown"),
-            (['node=b msg="won election" epoch=2', "node=b role=leader term=3"], "unknown"),
+            (['node=b msg="won election" epoch=2', "node=b role=leader term=3"], "rejected"),
             (['node=b msg="won election, term=3"', "node=b role=leader term=3"], "accepted"),
             (["node=b role=candidate term=3", 'node=b msg="won election, term=3"', "node=b role=leader"], "accepted"),
             (["node=b role=candidate->leader term=1 new_term=2"], "unknown"),
