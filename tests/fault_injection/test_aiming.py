@@ -75,6 +75,7 @@ rule some: len(view) >= 0
     ("lines", "leader"),
     [
         ("n1 follows n3; n2 follows 3; n3 follows n1", "n3"),
+        ("n1 follows n2; n2 follows n2; n3 follows n3", None),
         ("n1 follows n1; n2 follows n2", None),
         ("n1 follows n3; n1 follows nobody", None),
         ("n1 votes for 2 in term 3; n3 votes for 2 in term 3", "n2"),

@@ -73,11 +73,13 @@ class Leaders:
             votes.pop(name, None)
 
     def leader(self) -> str | None:
-        """Return the node that seems to lead, or None."""
+        """Return the node that seems to lead. There is none if two claim to, since a fault could hide that."""
         if self._claimant:
             return self._claimant
         candidates = []
         for field, votes in self._votes.items():
+            if _is_about_leader(field) and sum(printer == node for printer, node in votes.items()) > 1:
+                return None
             for node, count in Counter(votes.values()).items():
                 if 2 * count > len(votes):
                     candidates.append((_is_about_leader(field), count, node))
