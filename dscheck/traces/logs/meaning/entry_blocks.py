@@ -42,14 +42,6 @@ class EntryBlock(ABC):
         self.first_line = block.first_line
         self.lines = lines
         self.texts = texts
-        for mark in _MARKS:
-            if ord(mark[0]) in block.data and mark.encode() in block.data:  # A single byte is found much faster.
-                unusual += [at for at, line in enumerate(lines) if mark in line]
-        lower = block.data.lower()
-        for word in LOSS_WORDS:
-            if word.encode() in lower:
-                numbered = enumerate(map(str.lower, lines))
-                unusual += [at for at, line in numbered if word in line and reports_lost_lines(line)]
         # An unusual line may continue or repeat the one before it, also in the next block.
         self.irregular = {*unusual, *(at - 1 for at in unusual if at), len(lines) - 1}
 
@@ -153,7 +145,7 @@ class RecordBlock(EntryBlock):
                 unusual.append(at)
                 if keys not in layouts:
                     layouts[keys] = _ordinary_layout(record)
-        super().__init__(block, lines, texts, unusual)
+        super().__init__(block, lines, texts, unusual + marked_lines(block, lines))
 
     def records(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
         """Return the records."""
@@ -188,6 +180,20 @@ class RecordBlock(EntryBlock):
         if name == "message":
             return [self.texts[at] for at in indices]
         return [member(self._records[at], name) for at in indices]
+
+
+def marked_lines(block: LineBlock, lines: Sequence[str]) -> list[int]:
+    """Return the indices of the lines with escapes that change their text, or with a report of lost lines."""
+    marked = []
+    for mark in _MARKS:
+        if ord(mark[0]) in block.data and mark.encode() in block.data:  # A single byte is found much faster.
+            marked += [at for at, line in enumerate(lines) if mark in line]
+    lower = block.data.lower()
+    for word in LOSS_WORDS:
+        if word.encode() in lower:
+            numbered = enumerate(map(str.lower, lines))
+            marked += [at for at, line in numbered if word in line and reports_lost_lines(line)]
+    return marked
 
 
 def are_plain_fields(keys: tuple[str, ...]) -> bool:

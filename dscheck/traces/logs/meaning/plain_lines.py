@@ -16,7 +16,7 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.events.event import NOTHING
 from dscheck.traces.logs.meaning.detection.writers import Writer, writer_of
 from dscheck.traces.logs.meaning.entries import RECORD_START, layout_of_keys
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, are_plain_fields
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, are_plain_fields, marked_lines
 from dscheck.traces.logs.meaning.inner_lines import HOST_OBJECTS
 from dscheck.traces.logs.meaning.node_logs import process_id, process_in_tag
 from dscheck.traces.logs.syntax.files.sources import LineBlock
@@ -91,7 +91,7 @@ class TextBlock(EntryBlock):
         if has_prefixes:
             texts = [line[head.start :] for line, head in zip(lines, heads, strict=True)]
             unusual += [at for at, text in enumerate(texts) if may_have_second_prefix(text)]
-        super().__init__(block, lines, texts, unusual)
+        super().__init__(block, lines, texts, unusual + marked_lines(block, lines))
 
     def read_fields(self, indices: Sequence[int], are_plain: dict[tuple[str, ...], bool]) -> None:
         """Parse the bodies of some lines. The first line with each set of keys is irregular."""
