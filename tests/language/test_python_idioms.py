@@ -155,3 +155,12 @@ def test_storing_back_does_not_excuse_a_change_of_another_entry(body):
 @pytest.mark.parametrize("body", ["n = 1 + max(m, key = m.get)", "l = sorted(m, key = m.get)"])
 def test_a_tie_that_cannot_be_explored_gets_a_warning(body):
     assert "DS0499" in {warning.code for warning in read_spec(SourceFile("p.dsc", spec(body))).warnings}
+
+
+@pytest.mark.parametrize("word", ["every", "each"])
+def test_a_broadcast_may_be_spelt_with_another_word(word):
+    def formatted(recipients):
+        return format_spec(SourceFile("p.dsc", f"{FRAME}    action go:\n        send Put(1, 2) to {recipients}\n"))
+
+    assert formatted(f"{word} Node") == formatted("all Node")
+    assert formatted(f"{word} if done else self").endswith(f"to {word} if done else self\n")

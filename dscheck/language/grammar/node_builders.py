@@ -81,9 +81,10 @@ def quantity(text: str, *, span: Span) -> syntax.Quantity | syntax.Percentage:
     """Build the node for a number with a unit or a percent sign."""
     if not text.endswith("%"):
         return syntax.Quantity(text, span=span)
-    whole, _, fraction = text.removesuffix("%").partition(".")
+    number = text.removesuffix("%").rstrip()
+    whole, _, fraction = number.partition(".")
     whole = whole.zfill(3)
-    return syntax.Percentage(f"{whole[:-2]}.{whole[-2:]}{fraction}", text, span=span)
+    return syntax.Percentage(f"{whole[:-2]}.{whole[-2:]}{fraction}", f"{number}%", span=span)
 
 
 def integer(token: Token | None) -> int | None:

@@ -30,6 +30,7 @@ _CALL = re.compile(r"[ \t]*\((?![\w\s,()]*\)[ \t]*in\b)")  # `choose(x)`, but no
 _EOL = re.compile(r"[ \t]*[#\n]")  # In `send M to all`, a word on the next line is not the name of a process.
 _TO = re.compile(r"[ \t]*to\b")
 _UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
+_PERCENT = re.compile(r"[ \t]*%")
 _PROCESS_SET = re.compile(r"[ \t]+(?P<name>[A-Za-z_]\w*)")
 # What follows a percentage, and cannot be the right operand of a remainder.
 _NO_OPERAND = re.compile(
@@ -105,7 +106,9 @@ def tokens(
             kind = NEWLINE_BEFORE_OPERATOR if _CONTINUATION.match(text, start, end) else NEWLINE
         elif kind == "word":
             kind = terminals.get(lexeme, "NAME")
-            if kind != "NAME" and start - len(lexeme) != keyword_at and lexeme not in HARD_KEYWORDS:
+            if lexeme in ("every", "each") and _precedes_recipients(text, start, end, parser):
+                kind = "ALL"
+            elif kind != "NAME" and start - len(lexeme) != keyword_at and lexeme not in HARD_KEYWORDS:
                 accepted = parser.accepted()
                 if (
                     (
@@ -128,8 +131,6 @@ def tokens(
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))
                 ):
                     kind = "NAME"
-            elif lexeme in ("every", "each") and _precedes_recipients(text, start, end, parser):
-                kind = "ALL"
         elif kind in ("NUMBER", "DECIMAL") and (unit := _UNIT.match(text, start, end)):
             # A spec may omit the space in `1if` and `on 2Ack`.
             is_keyword = unit[0] in terminals and unit[0] not in UNITS
@@ -137,11 +138,11 @@ def tokens(
                 kind = "QUANTITY"
                 lexeme += unit[0]
                 start = unit.end()
-        elif kind in ("NUMBER", "DECIMAL") and text.startswith("%", start) and has_percentages:
-            if "QUANTITY" in parser.accepted() and _is_percent_sign(text, start, end, is_timing=is_timing):
+        elif kind in ("NUMBER", "DECIMAL") and has_percentages and (sign := _PERCENT.match(text, start, end)):
+            if "QUANTITY" in parser.accepted() and _is_percent_sign(text, sign.end() - 1, end, is_timing=is_timing):
                 kind = "QUANTITY"
-                lexeme += "%"
-                start += 1
+                lexeme += sign[0]
+                start = sign.end()
         elif lexeme == "(" and "_TUPLE_LPAR" in parser.accepted() and _encloses_comma(text, start, end):
             kind = "_TUPLE_LPAR"
         elif kind == "sign":
@@ -150,7 +151,7 @@ def tokens(
 
 
 def _is_percent_sign(text: str, offset: int, end: int, *, is_timing: bool) -> bool:
-    """Return whether the `%` at `offset`, directly after a number, makes it a percentage rather than a dividend."""
+    """Return whether the `%` at `offset`, which follows a number, makes it a percentage rather than a dividend."""
     line_start = text.rfind("\n", 0, offset) + 1
     after = offset + 1
     if _NO_OPERAND.match(text, after, end) or _CLOCK_OFFSET.match(text, line_start, end):

@@ -104,7 +104,10 @@ def test_only_timing_blocks_and_constants_need_no_protocol_line():
         ("1%", "1%"),
         ("0.25% # of real time", "0.25%"),
         ("2 * (1 - 150%)", "2 * (1 - 150%)"),
+        ("0.5 %", "0.5%"),
         ("7%4", "7 % 4"),
+        ("7 % -4", "7 % -4"),
+        ("7 %\n    4", "7 % 4"),
         ("7% -4", "7 % -4"),
         ("7%\n    4", "7 % 4"),
         ("7% offset", "7 % offset"),
@@ -115,7 +118,7 @@ def test_a_percent_sign_is_a_remainder_wherever_an_operand_follows(written, form
     assert format_expression(constant.value) == formatted
 
 
-@pytest.mark.parametrize(("percentage", "decimal"), [("1%", "0.01"), ("0.25%", "0.0025"), ("12.5%", "0.125")])
+@pytest.mark.parametrize(("percentage", "decimal"), [("1%", "0.01"), ("0.25%", "0.0025"), ("12.5 %", "0.125")])
 def test_the_clock_of_a_process_takes_a_percentage(percentage, decimal):
     clocks = f"    clock physical drift {percentage} offset 5\n    clock monotonic drift {percentage}\n"
     process = parse(SourceFile("p.dsc", f"protocol P\nprocess A:\n{clocks}    var x = 0\n")).declarations[1]
