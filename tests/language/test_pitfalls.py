@@ -115,6 +115,9 @@ CASES = {
         "    on Put(items):\n        a = items\n        a.append(1)\n        n = len(items)",
     ],
     "DS0438": [
+        "m = {k: row for k, row in enumerate(rows)} | rows[0].append(1)",
+        "kept = [row for k, row in enumerate(rows)]; rows[0].append(1); n = len(kept[0])",
+        "m = {k: row for k, row in zip([0, 1], rows)} | rows[0].append(1)",
         "for k, job in list(jobs.items()):;     jobs[k].tries += 1;     n += job.tries",
         "for job in list(jobs.values()):;     jobs[0].tries += 1;     n += job.tries",
         "for i, row in enumerate(list(rows)):;     rows[i].append(1);     n = len(row)",

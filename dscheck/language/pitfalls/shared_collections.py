@@ -25,11 +25,13 @@ from dscheck.language.scopes import Context
 from dscheck.language.shorthands.changes import place_of
 from dscheck.language.syntax.traversal import children, operands_of, walk
 from dscheck.language.typechecking.sharing import (
+    Bindings,
     Share,
     changed_depth,
     depth_of,
     elements_of,
     entries_of,
+    generated,
     is_flat_collection,
     mutable_parts,
     nested,
@@ -234,7 +236,7 @@ class _Body:
         self._read(over, state)
         visited = _Name("", f"{loop.span.start}", id(self._member))  # The collection is evaluated only once.
         is_python = isinstance(loop, syntax.For) and _is_python_value(over)
-        shares = self._visited_items(over) if is_python else ()
+        shares = _visited_items(over, self._tables, {}) if is_python else ()
         self._store(_End(visited, 0), self._ends(nested(iter(shares))), over, state, is_rebinding=True)
         items = [(0, _End(visited, 1))]
         if isinstance(loop, syntax.For) and not is_python:
@@ -257,19 +259,6 @@ class _Body:
         self._loop_names = outer
         state.forget(visited)
         state.forget(item)
-
-    def _visited_items(self, over: syntax.Expression) -> Iterable[Share]:
-        """Return what the variable of a loop shares. `enumerate`, `zip` and `items` put the items into tuples."""
-        match over:
-            case syntax.Call(syntax.Identifier("list" | "sorted" | "reversed"), (inner, *_)):
-                return self._visited_items(inner)
-            case syntax.Call(syntax.Identifier("enumerate" | "zip"), arguments):
-                return nested(share for argument in arguments for share in self._visited_items(argument))
-            case syntax.MemberCall(syntax.Attribute(mapping, syntax.Identifier("items"))):
-                return nested(entries_of(mapping, self._tables, {}))
-            case syntax.MemberCall(syntax.Attribute(_, syntax.Identifier("keys"))):
-                return ()
-        return elements_of(over, self._tables, {})
 
     def _declare(self, node: syntax.LocalValue | syntax.LocalVariable, state: _State) -> None:
         value = node.value
@@ -351,7 +340,10 @@ class _Body:
         a_type = self._tables.type_of.get(id(value), Unknown())
         if isinstance(value, syntax.ConstantUse) and mutable_parts(a_type):
             return iter([Share(value.function.name, 0, 0)])
-        shares = shares_of(value, self._tables, {})
+        if isinstance(value, syntax.Comprehension | syntax.MapComprehension):
+            shares = generated(value, self._tables, {}, _visited_items)
+        else:
+            shares = shares_of(value, self._tables, {})
         # `sorted(m)` has only the keys of its operand.
         return (share for share in shares if not (share.position and is_flat_collection(a_type)))
 
@@ -489,6 +481,20 @@ class _Body:
                     self._analysis.report(one for one in state.stale if one.name == name)
                 case _:
                     waiting += children(node)
+
+
+def _visited_items(over: syntax.Expression, tables: Tables, bound: Bindings) -> frozenset[Share]:
+    """Return what the variable of a loop or generator shares. `enumerate`, `zip` and `items` put items into tuples."""
+    match over:
+        case syntax.Call(syntax.Identifier("list" | "sorted" | "reversed"), (inner, *_)):
+            return _visited_items(inner, tables, bound)
+        case syntax.Call(syntax.Identifier("enumerate" | "zip"), arguments):
+            return frozenset(nested(share for one in arguments for share in _visited_items(one, tables, bound)))
+        case syntax.MemberCall(syntax.Attribute(mapping, syntax.Identifier("items"))):
+            return frozenset(nested(entries_of(mapping, tables, bound)))
+        case syntax.MemberCall(syntax.Attribute(_, syntax.Identifier("keys"))):
+            return frozenset()
+    return elements_of(over, tables, bound)
 
 
 def _is_python_value(value: syntax.Expression) -> bool:

@@ -4,7 +4,7 @@ A *depth* counts the indices and fields that lead from a name to an object. Afte
 of `m`. So `m[k].add(x)`, which changes depth 1, also changes `a`, but `m[k] = {}` does not.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
 from dscheck.language import syntax
@@ -97,16 +97,26 @@ def shares_of(node: syntax.Expression, tables: Tables, bound: Bindings) -> Itera
                 is_candidate = tables.type_of.get(id(operand)) == tables.type_of[id(node)]
                 yield from (shares_of if is_candidate else entries_of)(operand, tables, bound)
         case syntax.Comprehension() | syntax.MapComprehension():
-            inner = dict(bound)
-            for generator in syntax.generators_of(node):
-                names = (part.name for part in children(generator.binder) if isinstance(part, syntax.Identifier))
-                inner |= dict.fromkeys(names, elements_of(generator.binder.over, tables, inner))
-            element = node.element if isinstance(node, syntax.Comprehension) else node.value
-            yield from nested(shares_of(element, tables, inner))
+            yield from generated(node, tables, bound, elements_of)
         case _ if isinstance(node, syntax.ListOf | syntax.TupleOf | syntax.MapOf) or isinstance(called, RecordMeaning):
             yield from nested(share for operand in _operands(node) for share in shares_of(operand, tables, bound))
         case _:  # `a + b`, a slice, `sorted(l)`, `l.copy()`
             yield from (share for operand in _operands(node) for share in shallow_copy(operand, tables, bound))
+
+
+def generated(
+    node: syntax.Comprehension | syntax.MapComprehension,
+    tables: Tables,
+    bound: Bindings,
+    items_of: Callable[[syntax.Expression, Tables, Bindings], frozenset[Share]],
+) -> Iterator[Share]:
+    """Yield what a comprehension shares, given a function like `elements_of` for the variables of its generators."""
+    inner = dict(bound)
+    for generator in syntax.generators_of(node):
+        names = (part.name for part in children(generator.binder) if isinstance(part, syntax.Identifier))
+        inner |= dict.fromkeys(names, items_of(generator.binder.over, tables, inner))
+    element = node.element if isinstance(node, syntax.Comprehension) else node.value
+    return nested(shares_of(element, tables, inner))
 
 
 def _operands(node: syntax.Expression) -> list[syntax.Expression]:
