@@ -78,7 +78,7 @@ def client(command: str) -> dict:
                 UNKNOWN,
                 "flush",
             ),
-            (node(f"echo goes wrongworks; echo; {NODE}"), FAILED, "two messages"),
+            (node(f"echo goes wrong.works; echo; {NODE}"), FAILED, "two messages"),
             (
                 {"nodes": {"1": f"echo node 2 starts up; echo node 3 starts up; {NODE}", "2": NODE, "3": NODE}},
                 ACCEPTED,

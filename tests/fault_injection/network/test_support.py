@@ -47,6 +47,16 @@ def test_place_needs_each_part(monkeypatch, defect):
     assert not defect or end.value.verdict.problem_kind is ProblemKind.UNSUPPORTED
 
 
+def test_read_only_settings_name_the_option_of_the_container(monkeypatch):
+    from dscheck.fault_injection.network import namespaces
+
+    for name, fake in (WORKING | DEFECTS["no settings"]).items():
+        monkeypatch.setattr(namespaces, name, fake)
+    with pytest.raises(RunEnded) as end:
+        namespaces.enter_new_place(range(40000, 41000))
+    assert "--security-opt systempaths=unconfined" in " ".join(end.value.verdict.notes)
+
+
 @pytest.mark.parametrize(("code", "output", "is_refused"), [(0, "", False), (0, '["no", ""]', True), (1, "", True)])
 def test_failed_probe_is_an_obstacle(monkeypatch, code, output, is_refused):
     from dscheck.fault_injection.network import support
