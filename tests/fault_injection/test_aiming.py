@@ -31,15 +31,22 @@ def simulation(tmp_path_factory, monkeypatch):
     return simulation
 
 
-LATE = "ready; sleep 1; works; sleep 0.1; works"
+LATE = "ready; sleep 1; works; sleep 0.1; follows 1"
+ROLES = RULES + 'optional event waits = "waits" as "role=follower"\n'
+WINS = 'optional event wins = "wins" as "role=leader"\n'
 STARTS = {
     "awaits the events and a lull": (LATE, PAUSE, 1, {}, 1.3),
     "hits the start-up": (LATE, PAUSE, 3, {}, 0),
     "a single kill never does": (LATE, KILL, 3, {}, 1.3),
     "a start line is no event": (f"node 1 starts up; {LATE}", PAUSE, 1, {}, 1.3),
-    "nor is the ready line": ("gets 0; sleep 1; works", PAUSE, 1, {"ready": "gets"}, 1.2),
+    "nor is the ready line": ("gets 0; sleep 1; follows 1", PAUSE, 1, {"ready": "gets"}, 1.2),
     "steady work has no lull": ("ready; every 0.1 works", PAUSE, 1, {"rules": RULES}, 0.2),
     "but may precede the election": ("ready; every 0.1 works", PAUSE, 1, {}, 3),
+    "a lull may precede it too": ("ready; works; sleep 2; becomes the leader", KILL, 1, {}, 2.2),
+    "nobody is no leader": ("ready; follows None; follows -1; sleep 2; follows 1", KILL, 1, {}, 2),
+    "an address is one": ("ready; follows 127.0.0.1:5001", KILL, 1, {}, 0.2),
+    "a follower is none": ("ready; waits; sleep 2; wins", KILL, 1, {"rules": ROLES + WINS}, 2.2),
+    "no role leads": ("ready; waits", KILL, 1, {"rules": ROLES}, 0.2),
     "a script may await one line": (LATE, {"script": ["pause of 1 after works"]}, 1, {}, 1),
 }
 
@@ -116,6 +123,13 @@ def test_unfinished_log_is_verified_at_the_timeout(simulation, node, outcome, vi
     run = simulation([node], PAUSE, timeout=0.5, rest="1h")
     verdict, _ = run.perform()
     assert (verdict.outcome, run.run.violated_at_timeout) == (outcome, violated)
+
+
+def test_timeout_names_a_rule_that_was_violated_at_rest(simulation):
+    rules = RULES.replace("GRACE = 1ms", "GRACE = 1h")
+    run = simulation(["ready; asks for 1"], PAUSE | {"count": 0}, timeout=3, rest="1s", rules=rules)
+    verdict, _ = run.perform()
+    assert (verdict.outcome, run.run.violated_at_timeout) == (RunOutcome.UNKNOWN, ("served",))
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ A failover is tested only by a fault of the leader. The rule file shows who that
     event wins = "node {node} wins" as "role=leader"     the latest node to declare that role
     event view = "node {node} follows {leader}"          the node that most processes name in one field
 
-The guess only chooses a victim, and never enters a verdict.
+The guess only chooses a victim and a moment, and never enters a verdict.
 """
 
 import re
@@ -22,6 +22,8 @@ _COUNTER = re.compile(
     r"(?:\w*_)?(?:term|epoch|round|view|ballot|index|height|slot|seq|number|count|version|clock|ts|time|value|key|id)"
 )
 _NUMBER_AT_END = re.compile(r"\d+\Z")
+_NODE_PREFIX = re.compile(r"\Anode[-_]*")
+_NOBODY = re.compile(r"(?i)\W*(?:none|null|nil|nobody|no one|unknown|undefined|0)?\W*|-1")
 
 
 class Leaders:
@@ -32,7 +34,7 @@ class Leaders:
         templates: those of all events.
 
     Attributes:
-        is_expected: the rule file has a role, or a field with a name such as `leader`.
+        is_expected: the rule file has a role that may be a leader's, or a field with a name such as `leader`.
     """
 
     def __init__(self, nodes: Collection[str], templates: Iterable[Template]) -> None:
@@ -40,17 +42,24 @@ class Leaders:
         self._claimant: str | None = None
         self._votes: defaultdict[str, dict[str, str]] = defaultdict(dict)  # by field, the node that each process names
         self._leader_fields: dict[str, str] = {}  # by event
+        self._was_named = False
         self.is_expected = False
         for template in templates:
             for name in template.exact.groupindex:
                 if _is_about_leader(name):
                     self._leader_fields[template.event] = name
-            self.is_expected |= _has_role(template) or bool(self._leader_fields)
+            self.is_expected |= _may_declare_leader(template) or bool(self._leader_fields)
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether a leader is expected, but no event has named one yet, not even by an address or another alias."""
+        return self.is_expected and not self._was_named
 
     def add(self, printer: str, template: Template, captures: Mapping[str, str]) -> None:
         """Note that the process `printer` has printed an event with these values."""
         subject = self._node_named(captures.get("node", printer)) or printer
         if role := value_of(_ROLE, template, captures):
+            self._was_named |= bool(is_leader(role))
             if is_leader(role) and subject in self._nodes:
                 self._claimant = subject
             elif subject == self._claimant:
@@ -60,6 +69,8 @@ class Leaders:
             values.setdefault(field, subject)
         for field, value in values.items():
             node = self._node_named(value)
+            if _is_about_leader(field) and (node or not _NOBODY.fullmatch(value)):
+                self._was_named = True
             if node and (_is_about_leader(field) or not _COUNTER.fullmatch(field)):
                 self._votes[field][printer] = node
             else:
@@ -91,7 +102,7 @@ class Leaders:
             return value
         if value.isdecimal():
             return next((node for node in self._nodes if _NUMBER_AT_END.findall(node) == [value]), None)
-        number = value.lower().removeprefix("node").lstrip("-_")
+        number = _NODE_PREFIX.sub("", value.lower())
         return number if number in self._nodes else None
 
 
@@ -99,5 +110,6 @@ def _is_about_leader(field: str) -> bool:
     return any(word in field.lower() for word in LEADER_WORDS)
 
 
-def _has_role(template: Template) -> bool:
-    return _ROLE in template.exact.groupindex or any(field.key == _ROLE for field in template.fields)
+def _may_declare_leader(template: Template) -> bool:
+    roles = [field for field in template.fields if field.key == _ROLE]
+    return _ROLE in template.exact.groupindex or any(role.holes or is_leader(role.filled({})) for role in roles)

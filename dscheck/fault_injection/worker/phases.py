@@ -215,7 +215,7 @@ class Run:
         self._report("awaiting the first events")
 
         def has_settled() -> bool:
-            if seen.first_activity is None:
+            if seen.first_activity is None or seen.leaders.is_awaited:  # An election has lulls of its own.
                 return not self._cluster.running
             # A start-up repeats an event at most for each peer. Steady work has no lull, and may be over soon.
             is_working = seen.most_repetitions > len(config.nodes) + 1
@@ -377,10 +377,11 @@ class Run:
 
     def _end_at_timeout(self) -> NoReturn:
         """Verify the unfinished log. A violation that later lines could repair is only named."""
+        is_at_rest = self._is_at_rest(self._config.rest, 0) and any(one.is_at_rest for one in self._attempts[-1:])
         self._attempts.clear()
         self._fail_by(self._checks.confirmed_violation())
         self.violated_at_timeout = ()  # The next verification may be abandoned.
-        verification = self._checks.verify_log((), is_at_rest=False, is_interim=True)
+        verification = self._checks.verify_log((), is_at_rest=is_at_rest, is_interim=True)
         self.violated_at_timeout = tuple(dict.fromkeys(violation.rule for violation in verification.violations))
         raise RunEnded(RunOutcome.UNKNOWN, "the timeout expired")
 
