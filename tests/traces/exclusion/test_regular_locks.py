@@ -79,3 +79,24 @@ def test_section_without_a_release_excludes_all_later_ones(records):
     text = "".join(f"{json.dumps(record)}\n" for record in records)
     (trace,) = read_source(Source("trace", [text.encode()]), "native", ReadOptions())
     assert mutual_exclusion.check(trace).outcome == "rejected"
+
+
+def dated(node, hold, nanos):
+    return {"node": node, "lock": "L", "hold": hold, "ts": f"2025-04-02T08:00:10.{nanos:09}Z"}
+
+
+CLOCK_OF_A_STEPS_BACK = [{"node": "a", "ts": 90}, {"node": "a", "ts": 60}]
+
+
+@pytest.mark.parametrize(
+    "records",
+    [
+        [A_ACQUIRES, A_ACQUIRES | {"hold": False, "ts": 20}, *CLOCK_OF_A_STEPS_BACK, *B_HOLDS],
+        [dated("a", True, 11), dated("b", True, 20), dated("a", False, 20), dated("b", False, 40)],
+    ],
+    ids=["clock steps back by more than the gap", "times are equal and the lines overlap"],
+)
+def test_sections_that_only_seem_apart_are_unknown(records):
+    text = "".join(f"{json.dumps(record)}\n" for record in records)
+    (trace,) = read_source(Source("trace", [text.encode()]), "native", ReadOptions())
+    assert mutual_exclusion.check(trace).outcome == "unknown"
