@@ -11,6 +11,7 @@ A replica may lag, so a client may repeat a final read, and only its last one of
 
 from collections.abc import Hashable, Iterator
 from dataclasses import replace
+from functools import cache, partial
 from typing import NamedTuple
 
 from dscheck.base.wording import counted, listed
@@ -35,7 +36,7 @@ from dscheck.traces.finding import (
 )
 from dscheck.traces.histories.linearizability.formatting import key_label, location, witness
 from dscheck.traces.histories.models.object_type import format_value
-from dscheck.traces.histories.versions import Version, Versions, reads_of
+from dscheck.traces.histories.versions import Version, Versions, reads_of, updates_of
 from dscheck.traces.options import VerifyOptions
 
 CHECK = "durability"
@@ -73,7 +74,8 @@ def _check(trace: Trace, options: VerifyOptions) -> TraceFinding:
         return malformed(CHECK, error)
     reads = _final_reads(history)
     evidence = Evidence(history.event_count, history.functions())
-    losses = [(read, missed) for read in reads if (missed := _missed_by(read, versions))]
+    known_to = cache(partial(_versions_known_to, history, versions))
+    losses = [(read, missed) for read in reads if (missed := _missed_by(read, known_to(read.operation.process)))]
     if losses and versions.repeated is None:
         return replace(rejected(CHECK, _fault(losses)), evidence=evidence)
     tested = f"{counted(len(reads), 'final read')} reflect every commit."
@@ -92,14 +94,22 @@ def _final_reads(history: OperationTable) -> list[_FinalRead]:
     return list(latest.values())
 
 
+def _versions_known_to(history: OperationTable, versions: Versions, client: str) -> Versions:
+    """Return the versions without the proofs in the final reads of other clients, which may ask other replicas."""
+    proofs = (version.proof for of_key in versions.by_key.values() for version in of_key.values())
+    if not any(proof and proof.is_final and proof.process != client for proof in proofs):
+        return versions
+    return Versions(one for one in history if not one.is_final or one.process == client or updates_of(one))
+
+
 def _missed_by(read: _FinalRead, versions: Versions) -> list[Version]:
-    """Return the lost versions. A final read of another key is a proof only against its own client."""
+    """Return the lost versions: those known before the final reads, and the rest of a transaction seen in part."""
+    missed = versions.missed(read.key, read.result, read.operation.call)
+    return [one for one in missed if one.known_from < read.start or _is_half_seen(one)]
 
-    def is_news_of_another(proof: Operation | None) -> bool:
-        return proof is not None and proof.is_final and proof.process != read.operation.process
 
-    missed = versions.missed(read.key, read.result, read.start)
-    return [one for one in missed if one.update.outcome == "ok" or not is_news_of_another(one.proof)]
+def _is_half_seen(version: Version) -> bool:
+    return version.proof is not None and version.proof.is_final and version.shown != version.value
 
 
 def _fault(losses: list[tuple[_FinalRead, list[Version]]]) -> Fault:

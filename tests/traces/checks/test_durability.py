@@ -15,6 +15,10 @@ def read(value, key="x"):
     return "read", key, value
 
 
+def final_reads(client, x, y):
+    return (client, "ok", read(x)), (client, "ok", read(y, "y"))
+
+
 def recorded(*transactions, **header):
     """Record (client, outcome, *steps). The client `f…` is final, and the outcome `open` overlaps the next one."""
     recorder = dscheck.TraceRecorder(**{"order": "total"} | header)
@@ -49,6 +53,10 @@ CASES = {
     "whole transaction": ("accepted", BOTH, ("b", "ok", read([1])), ("f", "ok", read([1]), read([2], "y"))),
     "no half": ("accepted", BOTH, ("b", "ok", read([])), ("f", "ok", read([]), read([], "y"))),
     "half at one replica": ("rejected", BOTH, ("f", "ok", read([1])), ("f", "ok", read([], "y"))),
+    "half at the second replica": ("rejected", BOTH, *final_reads("f1", [1], [2]), *final_reads("f2", [1], [])),
+    "half after nothing": ("rejected", BOTH, *final_reads("f1", [], []), *final_reads("f2", [1], [])),
+    "whole after nothing": ("accepted", BOTH, *final_reads("f1", [], []), *final_reads("f2", [1], [2])),
+    "nothing after the whole": ("accepted", BOTH, *final_reads("f1", [1], [2]), *final_reads("f2", [], [])),
     "half is news": ("accepted", BOTH, ("f1", "ok", read([1])), ("f2", "ok", read([], "y"))),
     "list": ("accepted", ("a", "ok", A1), ("a", "ok", A2), ("f", "ok", read([1, 2]))),
     "hole in a list": ("rejected", ("a", "ok", A1), ("a", "ok", A2), ("f", "ok", read([2]))),
