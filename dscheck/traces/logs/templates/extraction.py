@@ -20,7 +20,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.logs.meaning.detection.node_keys import NODE_KEYS
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, Writer
-from dscheck.traces.logs.meaning.entries import RECORD_START, Layout, Line, LogEntry, Selection
+from dscheck.traces.logs.meaning.entries import Layout, LogEntry, Selection
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records, sample_lines
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.envelope_blocks import GoBlock
@@ -38,7 +38,7 @@ from dscheck.traces.logs.syntax.fields import is_valid
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TEXT, leading_time
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TEXT
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
 from dscheck.traces.logs.syntax.signals import repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
@@ -58,6 +58,7 @@ from dscheck.traces.logs.templates.field_paths import at_path
 from dscheck.traces.logs.templates.matching import Matches, TemplateMatcher
 from dscheck.traces.logs.templates.message_keys import MessageKeys
 from dscheck.traces.logs.templates.needs import ENTRY, OTHER_LINE, PARTS_OF_LINE, REPEAT, Needs
+from dscheck.traces.logs.templates.open_entries import OpenEntries, continuable_lines
 from dscheck.traces.logs.templates.printed_lines import PrintedLines
 from dscheck.traces.logs.templates.reports import SUBJECT, mark_report, reported_actions
 
@@ -130,7 +131,8 @@ class Extraction:
         self._has_fields = rules.has_fields
         self._matcher = matcher
         matcher.phrases.reading = options.needs.phrases
-        matcher.phrases.end_entry()
+        matcher.phrases.take_open()
+        self._open_entries = OpenEntries(matcher, is_export=self.reader.is_export)
         self._keeps_all = keeps_all
         self._maps_seq = "seq" in mapping_of(options).fields
         self._shapes: set[tuple[str | None, ...]] = set()
@@ -164,13 +166,10 @@ class Extraction:
         matcher = self._matcher
         parses_all = needs.ends or self._has_fields or self._reads_all()
         previous: Sequence[str] = ()
-        last_line: Line | None = None
-        is_dated = False  # whether the latest event has a timestamp
         for line in self.reader.lines(partial(self._selected, wanted=select)):
             number, envelope, text, _, _ = line
-            if last_line and matcher.phrases.may_continue:
-                self._continue_phrases(last_line, line, is_dated=is_dated)
-            last_line = line
+            if self._open_entries:
+                self._open_entries.offer(line)
             if matcher.unmatched and len(self.examples) < MAX_EXAMPLES:
                 self.examples.setdefault(text.translate(VARYING), text)
             templates = matcher.candidates(text)
@@ -187,8 +186,8 @@ class Extraction:
             else:
                 skipped.add(number)
             names = self.add(entry, templates) if entry else ()
-            if entry and names:
-                is_dated = entry.heading[1] is not None
+            if entry and names and matcher.phrases.templates:
+                self._open_entries.begin(line, is_dated=entry.heading[1] is not None)
             may_delimit_log = self._has_fields and not names  # `loading config`, long before the first event
             if entry and may_delimit_log:
                 self.node_logs.add_line(Place(self._file, number), entry.record, {"ts": entry.time})
@@ -198,20 +197,6 @@ class Extraction:
                 if "message repeated" in text:
                     self._doubt_repeats(number, (*previous, *names) if repeats_previous_line(text) else names)
             previous = names
-
-    def _continue_phrases(self, previous: Line, line: Line, *, is_dated: bool) -> None:
-        """Offer a line to the last phrases of the entry before it, unless it begins an entry of its own."""
-        phrases = self._matcher.phrases
-        number, envelope, text, _, is_exception = line
-        is_next = self.reader.is_export or number - previous[0] <= 1
-        is_adjacent = is_next and envelope.get(CONTAINER) == previous[1].get(CONTAINER)
-        is_indented = text[:1].isspace()
-        is_bare = is_indented or (is_dated and not RECORD_START.match(text))
-        is_event = any(template.exact.search(text) for template in self._matcher.candidates(text))
-        if is_adjacent and is_bare and not (is_exception or is_event or leading_time(text.lstrip())):
-            phrases.continue_entry(text, is_indented=is_indented)
-        else:
-            phrases.end_entry()
 
     def _reads_all(self) -> bool:
         """Return whether a line may matter without the words of a template."""
@@ -380,7 +365,7 @@ class Extraction:
             self.table.flush()
 
     def _needs_next_line(self) -> bool:
-        return self.reader.needs_next_line() or self._matcher.phrases.may_continue
+        return self.reader.needs_next_line() or bool(self._open_entries)
 
     def _selected_records(self, export: "Export") -> Iterator["Record"]:
         """Like `_selected`, for the records of an export."""
@@ -506,6 +491,8 @@ class Extraction:
                 self._field_names.examine(block, others, None)
             block.irregular.update(start_up_lines(block))
             block.irregular.update(outermost_lines(block, block.regular(others)))
+        if self._matcher.phrases.templates:
+            block.irregular.update(continuable_lines(block.lines, list(block.irregular)))
         yield from block.irregular_lines(self.reader.needs_next_line)
         for matches in found:
             regular = matches.without(block.irregular)

@@ -209,7 +209,7 @@ class RuleReader:
                 found.add(entry, self._matcher.candidates(entry.texts[-1]))
                 if self.unmatched and len(found.examples) < MAX_EXAMPLES:
                     found.examples.setdefault(entry.texts[0].translate(VARYING), entry.texts[0])
-                self.phrases.end_entry()
+                self.phrases.take_open()  # A record has no further lines.
         found.skipped.settle()
         if options.needs.phrases and isinstance(source, LogPart):  # All runs keep sharing the lines of their file.
             return found

@@ -63,6 +63,9 @@ class Continued(NamedTuple):
     lines: list[str]
 
 
+OpenPhrases = dict[tuple[Place, str], Continued]  # the last phrases of one entry, by the line and its event
+
+
 def read_captures(template: Template, fields: Collection[str]) -> set[str]:
     """Return the captures whose values are used.
 
@@ -106,17 +109,12 @@ class UnclearPhrases:
         self.continued: dict[tuple[Place, str], Continued] = {}
         self._splits = {one: splits for one in self.templates if (splits := Splits(one.text))}
         self._last = {one: name for one in self.templates for name in self.read[one] if name == one.last_phrase}
-        self._open: dict[tuple[Place, str], Continued] = {}  # the last phrases of the latest entry
+        self._open: OpenPhrases = {}  # of the latest entry
 
     @property
     def has_questions(self) -> bool:
         """Whether some line has left open what the value of a phrase is."""
         return bool(self.marked or self.has_odd_spaces or self.splits or self.continued)
-
-    @property
-    def may_continue(self) -> bool:
-        """Whether the next line may continue a phrase."""
-        return bool(self._open)
 
     def needs_entry(self, template: Template, match: re.Match[str]) -> bool:
         """Return whether a match needs `problem` and `captures`. If not, `Template.captures` gives its values."""
@@ -173,21 +171,22 @@ class UnclearPhrases:
                 values[name] = reading.continued[line]
         return values
 
-    def end_entry(self) -> None:
-        """Note that no further line continues the phrases of the latest entry."""
-        self._open.clear()
+    def take_open(self) -> OpenPhrases:
+        """Return the phrases of the latest entry that a further line may continue, and forget them."""
+        phrases = self._open
+        self._open = {}
+        return phrases
 
-    def continue_entry(self, text: str, *, is_indented: bool) -> None:
-        """Note the next line of a text log, which has no timestamp and is no event.
+    def continue_entry(self, phrases: OpenPhrases, text: str, *, is_indented: bool) -> OpenPhrases:
+        """Note the next line of an entry, which has no timestamp and is no event. Return the phrases that take it.
 
         Without indentation, it is more likely a stray `print`, so only a phrase with `$` may take it.
         """
-        for line, phrase in list(self._open.items()):
-            if is_indented or not phrase.template.last_phrase:
-                phrase.lines.append(text)
-                self.continued[line] = phrase
-            else:
-                del self._open[line]
+        taking = {line: one for line, one in phrases.items() if is_indented or not one.template.last_phrase}
+        for phrase in taking.values():
+            phrase.lines.append(text)
+        self.continued |= taking
+        return taking
 
     def _last_text(self, template: Template, match: re.Match[str]) -> str | None:
         """Return a last phrase as it was logged, if it is used and its final punctuation is dropped."""

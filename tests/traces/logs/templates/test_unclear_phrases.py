@@ -9,6 +9,7 @@ import pytest
 from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
+from dscheck.traces.logs.templates.open_entries import continuable_lines
 from dscheck.traces.logs.templates.unclear_phrases import read_captures
 from tests.support.rule_logs import verdict, verified
 
@@ -264,3 +265,25 @@ def test_each_run_of_a_delimited_log_keeps_its_own_marks(tmp_path):
     log = " ; ".join(f"=== RUN Test{name} ; @1 cancelled {job} for ann ; @2 ran a!" for name, job in runs.items())
     report = verified(tmp_path, NEVER_RUNS, log, delimiter="=== RUN")
     assert [trace.outcome for trace in report.traces] == ["rejected", "rejected", "accepted"]
+
+
+@pytest.mark.parametrize("padding", ["", "INFO idle", "INFO ran DELETE"])
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        (["a: @2 INFO ran DELETE", "b: @2 INFO idle", "c: @2 INFO idle", "a:   WHERE 9"], "unreadable"),
+        (["a: @2 INFO ran DELETE", "b: @2 INFO idle", "b:   at A.b(A.java:1)", "a:   WHERE 9"], "unreadable"),
+        (["a: @2 INFO ran DELETE", "b: @2 INFO idle", "a: @2 INFO ran DELETE", "b:   WHERE 9"], "accepted"),
+        (["a: @2 INFO ran DELETE", "a: @2 INFO idle", "b: @2 INFO idle", "a:   WHERE 9"], "accepted"),
+    ],
+)
+def test_phrase_goes_on_in_the_next_line_of_its_container(tmp_path, lines, expected, padding):
+    before = [f"c: @1 {padding or 'INFO idle'}"] * (THRESHOLDS.get().lines + 50 if padding else 3)
+    log = ["a: @1 INFO ran DELETE", "b: @1 INFO idle", *before, *lines, *["c: @3 INFO idle"] * 9]
+    prefixed = " ; ".join(line.replace(": ", "-1  | ", 1) for line in log)
+    assert verdict(verified(tmp_path, f'event ran = "ran {{job...}}$"\n{SAME}', prefixed)) == expected
+
+
+def test_block_may_end_before_the_next_line_of_any_container():
+    lines = ["a-1  | one", "b-1  | one", "a-1  | two", "c-1  | one", "c-1  | two"]
+    assert set(continuable_lines(lines, [])) == {1, 2, 4}
