@@ -63,6 +63,10 @@ class EntryBlock(ABC):
         """Return the given indices without the irregular ones."""
         return list(filterfalse(self.irregular.__contains__, indices))
 
+    def undated(self) -> list[int]:
+        """Return the regular lines of text that have no timestamp except that of their envelope."""
+        return []
+
     def numbers(self, indices: Sequence[int]) -> list[int]:
         """Return the line numbers."""
         first = self.first_line

@@ -57,6 +57,11 @@ class EnvelopeBlock(EntryBlock):
             elif self._collected and not self._has_final_time(at, time):
                 yield at
 
+    def undated(self) -> list[int]:
+        """Return the regular payloads of text without a timestamp."""
+        regular = self.regular(range(len(self.lines))) if self.is_prose else []
+        return [at for at, time in zip(regular, self._payloads.times(regular), strict=True) if not time]
+
     def _has_final_time(self, index: int, time: Any) -> bool:
         """Return whether the time in a JSON payload is that of its entry."""
         key = self._payloads.time_key(index)

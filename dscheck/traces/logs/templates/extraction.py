@@ -58,7 +58,7 @@ from dscheck.traces.logs.templates.field_paths import at_path
 from dscheck.traces.logs.templates.matching import Matches, TemplateMatcher
 from dscheck.traces.logs.templates.message_keys import MessageKeys
 from dscheck.traces.logs.templates.needs import ENTRY, OTHER_LINE, PARTS_OF_LINE, REPEAT, Needs
-from dscheck.traces.logs.templates.open_entries import OpenEntries, continuable_lines
+from dscheck.traces.logs.templates.open_entries import OpenEntries, mark_continuations
 from dscheck.traces.logs.templates.printed_lines import PrintedLines
 from dscheck.traces.logs.templates.reports import SUBJECT, mark_report, reported_actions
 
@@ -492,7 +492,7 @@ class Extraction:
             block.irregular.update(start_up_lines(block))
             block.irregular.update(outermost_lines(block, block.regular(others)))
         if self._matcher.phrases.templates:
-            block.irregular.update(continuable_lines(block.lines, list(block.irregular)))
+            mark_continuations(block, matched)
         yield from block.irregular_lines(self.reader.needs_next_line)
         for matches in found:
             regular = matches.without(block.irregular)

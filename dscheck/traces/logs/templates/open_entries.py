@@ -12,6 +12,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from dscheck.traces.logs.meaning.entries import RECORD_START, Line
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, leading_time, split_prefix
 from dscheck.traces.logs.templates.matching import TemplateMatcher
 from dscheck.traces.logs.templates.unclear_phrases import OpenPhrases
@@ -65,6 +66,15 @@ class OpenEntries:
 
     def _is_event(self, text: str) -> bool:
         return any(template.exact.search(text) for template in self._matcher.candidates(text))
+
+
+def mark_continuations(block: EntryBlock, events: set[int]) -> None:
+    """Make the lines of a block irregular that may continue an entry or be continued. `events` match a template."""
+    undated = set(block.undated())
+    if not undated.issuperset(block.regular(sorted(events))):  # Only a dated entry goes on without indentation.
+        bare = undated - events
+        block.irregular.update(bare, (at - 1 for at in bare if at))
+    block.irregular.update(continuable_lines(block.lines, list(block.irregular)))
 
 
 def continuable_lines(lines: Sequence[str], indices: Iterable[int]) -> Iterator[int]:

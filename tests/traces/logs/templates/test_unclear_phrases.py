@@ -287,3 +287,15 @@ def test_phrase_goes_on_in_the_next_line_of_its_container(tmp_path, lines, expec
 def test_block_may_end_before_the_next_line_of_any_container():
     lines = ["a-1  | one", "b-1  | one", "a-1  | two", "c-1  | one", "c-1  | two"]
     assert set(continuable_lines(lines, [])) == {1, 2, 4}
+
+
+@pytest.mark.parametrize("is_long", [False, True])
+@pytest.mark.parametrize("envelope", ["@1 stdout F ", "db-1  | 2025-04-02T08:00:01.001000000Z "])
+@pytest.mark.parametrize(
+    ("rest", "expected"), [("WHERE 9", "unreadable"), ("  WHERE 9", "unreadable"), ("@1 INFO idle", "accepted")]
+)
+def test_phrase_goes_on_behind_the_time_of_a_runtime(tmp_path, envelope, rest, expected, is_long):
+    event = "@1 INFO ran DELETE"
+    lines = [*[event] * (THRESHOLDS.get().lines * is_long + 50), rest, event, event, f"{rest}5", *[event] * 9]
+    log = " ; ".join(envelope + line for line in lines)
+    assert verdict(verified(tmp_path, f'event ran = "ran {{job...}}$"\n{SAME}', log)) == expected
