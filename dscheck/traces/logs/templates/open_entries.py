@@ -8,6 +8,7 @@ Each container has its own latest entry, because Compose and kubectl interleave 
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import cache
 from itertools import islice
 from typing import NamedTuple
 
@@ -79,16 +80,17 @@ def mark_continuations(block: EntryBlock, events: set[int]) -> None:
 
 def continuable_lines(lines: Sequence[str], indices: Iterable[int]) -> Iterator[int]:
     """Yield the lines of containers that one at `indices`, or one in the next block, may continue."""
+
+    @cache
+    def container_at(index: int) -> str | None:
+        return split_prefix(lines[index])[0].get(CONTAINER)
+
     for at in indices:
-        if container := _container_of(lines[at]):
-            yield from islice((one for one in _before(at) if _container_of(lines[one]) == container), 1)
-    yield from {_container_of(lines[at]): at for at in reversed(_before(len(lines)))}.values()
+        if container := container_at(at):
+            yield from islice((one for one in _before(at) if container_at(one) == container), 1)
+    yield from {container_at(at): at for at in reversed(_before(len(lines)))}.values()
 
 
 def _before(index: int) -> range:
     """Return the lines that are close enough before one to be in its entry, nearest first."""
     return range(max(index - _MAX_DISTANCE, 0), index)[::-1]
-
-
-def _container_of(line: str) -> str | None:
-    return split_prefix(line)[0].get(CONTAINER)
