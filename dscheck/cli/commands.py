@@ -142,10 +142,10 @@ def dscheck(ctx: click.Context, show_version: bool) -> int:
 
     \b
     Examples:
+      dscheck examples --all
       dscheck new mutex
       dscheck check specs/mutex.dsc
-      dscheck examples --all
-      dscheck verify traces/logs/per_node/
+      dscheck verify traces/plain/lock_healthy.jsonl
 
     `dscheck COMMAND -h` shows examples and the common options. The manual is installed too: start with
     `dscheck docs tutorial`, or with `dscheck docs pytest` for specs and traces in a test suite.

@@ -9,7 +9,7 @@ tick its clock on every line, and may log a release in a `finally` although its 
 - only the terms that leaders claim are compared.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
@@ -128,6 +128,23 @@ def _for_each_reader(trace: Trace, check: Check) -> TraceFinding:
     return accepted(mutual_exclusion.CHECK, tested, *assumptions, evidence=evidence)
 
 
+def with_certain_messages(trace: Trace) -> Trace:
+    """Give an id to each message whose send is certain, and to no other, so that a diagram draws no false arrow."""
+    events = packed(trace.events)
+    if not kinds_of(events, ("recv",)).any():
+        return trace
+    certain = [channel for channel in Messages(trace).channels if len(channel.sends) == 1]
+    names = {channel.sends[0]: channel.name for channel in certain}
+    counts = Counter(names.values())
+    ids: list[str | None] = [None] * len(events)
+    for number, (send, name) in enumerate(sorted(names.items()), 1):
+        ids[send] = name if name and counts[name] == 1 else f"{name or 'message'} {number}"
+    for channel in certain:
+        for delivery in channel.deliveries:
+            ids[delivery] = ids[channel.sends[0]]
+    return replace(trace, events=events.changed(msg=ids))
+
+
 def with_plain_claims(trace: Trace) -> Trace:
     """Leave on each event only the lock, role and term that it claims, and make the holds of a node alternate."""
     events = packed(trace.events)
@@ -136,9 +153,10 @@ def with_plain_claims(trace: Trace) -> Trace:
         changes |= _alternating_holds(trace)
     if events.marks("term").any():
         changes["term"] = _claimed_terms(trace)
-    if events.marks("role").any():  # A description prefers the action, which is only the program's word for the role.
-        pairs = zip(events.column("action"), events.column("role"), strict=True)
-        changes["action"] = [None if role else action for action, role in pairs]
+    if (is_claim := events.marks("role") | events.marks("holds")).any():
+        # A description prefers the action, which is only the program's word for the role or the hold.
+        pairs = zip(events.column("action"), is_claim.tolist(), strict=True)
+        changes["action"] = [None if claims else action for action, claims in pairs]
     if events.marks("function").any():  # A row with the times of entry and exit is read as an operation.
         blank = [None] * len(events)
         changes |= {"kind": ["internal"] * len(events), "function": blank, "op": blank}

@@ -349,7 +349,7 @@ def _weighed_result(result: TraceResult, reading: Reading, by_lines: Mapping[str
     """Apply the doubts to each finding of a run, and end an unknown result with a command."""
     recognition = reading.recognition
     findings = []
-    suggestions = []
+    suggestions: list[Suggestion] = []
     for found in result.findings:
         finding, suggestion = _in_both_orders(found, by_lines.get(found.check), recognition)
         if suggestion is None:

@@ -23,6 +23,7 @@ from dscheck.traces.checks import CONFORMANCE, NAMES, checks_for, chosen_checks,
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.evidence import skipped_field_notes, tied_operation_notes, untested_notes
+from dscheck.traces.checks.loose_traces import check_loosely, with_certain_messages, with_plain_claims
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
 from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.errors import TraceError
@@ -237,8 +238,6 @@ class Decider:
     def _run_check(self, check: TraceCheck, trace: Trace, file: str, model: str | None) -> TraceFinding:
         options = replace(self._options, timeout=self._limits.remaining().timeout)
         if is_loose(trace.header):
-            from dscheck.traces.checks.loose_traces import check_loosely
-
             return check_loosely(check, trace, options)
         if model is None or "model" not in check.options:
             return check.run(trace, options)
@@ -251,6 +250,9 @@ class Decider:
     def _with_diagrams(self, result: TraceResult, trace: Trace) -> TraceResult:
         if not self._supervisor.is_interrupted:
             with suppress(LimitReached, MemoryError), self._limits.enforced():
+                is_drawn = result.outcome is TraceOutcome.REJECTED or self._options.drawn_from is not None
+                if is_drawn and is_loose(trace.header):
+                    trace = with_certain_messages(trace)
                 result = with_diagrams(result, trace, self._options.drawn_from)
         return replace(result, findings=tuple(without_data(one, MATCHED_RUN) for one in result.findings))
 
@@ -279,8 +281,6 @@ class Decider:
         if replicated_log.CHECK in options.checks:
             trace = replace(trace, header=header_with_field(trace.header, REPLICATED_LOG, True))
         if is_loose(trace.header):
-            from dscheck.traces.checks.loose_traces import with_plain_claims
-
             trace = with_plain_claims(trace)
         trace = with_known_facts(with_clock_options(trace, options), options)
         trace = with_timely_sends(with_one_clock_per_broadcast(trace, "vector"))

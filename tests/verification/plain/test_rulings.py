@@ -305,3 +305,12 @@ def test_a_failure_that_first_occurs_late_is_read(tmp_path):
     early = "; ".join(["a:lock_acquired ok=1; a:lock_released ok=1; b:lock_acquired ok=1; b:lock_released ok=1"] * 300)
     path = written(f"{early}; a:lock_acquired ok=1; b:lock_acquired ok=0", tmp_path)
     assert summary(verify([path], parse_options([path]))) == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("sends", "arrows"), [("a:send to=b msg=OK lamport=5", 1), ("a:send to=b msg=OK lamport=5; " * 2, 0)]
+)
+def test_a_diagram_draws_only_the_messages_whose_send_is_certain(sends, arrows, tmp_path):
+    path = written(f"c:send to=a msg=OK lamport=1; {sends.strip('; ')}; b:recv from=a msg=OK lamport=2", tmp_path)
+    (finding,) = verify([path], parse_options([path])).traces[0].answered
+    assert sum(arrow.end is not None for arrow in finding.diagram.arrows) == arrows
