@@ -105,20 +105,26 @@ def _noting_repetitions(finding: TraceFinding, trace: Trace) -> TraceFinding:
 
 
 def _for_each_reader(trace: Trace, check: Check) -> TraceFinding:
-    """Compare the shared holds of each node with all exclusive holds, but not with those of other readers."""
+    """Compare the exclusive holds with each other, and then with the shared holds of one node at a time."""
     events = packed(trace.events)
     is_shared = events.with_other_fields([SHARED]) & events.marks("holds")
     if not is_shared.any():
         return check(trace)
     _, nodes = events.nodes()
     holds = events.column("holds")
-    findings = []
+    is_release = np.array([hold is False for hold in holds])
+    selections = [~is_shared]
     for reader in np.unique(nodes[is_shared]).tolist():
-        is_omitted = (is_shared & (nodes != reader)).tolist()
-        kept = [None if omitted else hold for omitted, hold in zip(is_omitted, holds, strict=True)]
-        findings.append(check(replace(trace, events=events.changed(holds=kept))))
+        is_own = nodes == reader
+        names_mode = (is_own & is_shared & is_release).any()  # A release need not repeat the mode.
+        selections.append(np.where(is_own, is_shared if names_mode else is_shared | is_release, ~is_shared))
+    findings = []
+    for is_selected in selections:
+        selected = [hold if keeps else None for hold, keeps in zip(holds, is_selected.tolist(), strict=True)]
+        findings.append(check(replace(trace, events=events.changed(**_alternating_holds(trace, selected)))))
         if findings[-1].outcome is TraceOutcome.REJECTED:
             return findings[-1]
+    findings = [finding for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED]
     if undecided := [finding for finding in findings if finding.outcome is not TraceOutcome.ACCEPTED]:
         return undecided[0]
     locks = tuple(sorted(filter(None, events.distinct("lock"))))
@@ -149,14 +155,18 @@ def with_plain_claims(trace: Trace) -> Trace:
     """Leave on each event only the lock, role and term that it claims, and make the holds of a node alternate."""
     events = packed(trace.events)
     changes: dict[str, list[Any]] = {}
-    if events.marks("lock").any() or events.marks("holds").any():
-        changes |= _alternating_holds(trace)
+    holds = events.column("holds")
+    if events.with_other_fields([SHARED]).any():  # `_for_each_reader` makes each selection of them alternate.
+        pairs = zip(events.column("lock"), holds, strict=True)
+        changes["lock"] = [None if hold is None else lock or _ONLY_LOCK for lock, hold in pairs]
+    elif events.marks("lock").any() or events.marks("holds").any():
+        changes |= _alternating_holds(trace, holds)
     if events.marks("term").any():
         changes["term"] = _claimed_terms(trace)
     if (is_claim := events.marks("role") | events.marks("holds")).any():
         # A description prefers the action, which is only the program's word for the role or the hold.
-        pairs = zip(events.column("action"), is_claim.tolist(), strict=True)
-        changes["action"] = [None if claims else action for action, claims in pairs]
+        actions = zip(events.column("action"), is_claim.tolist(), strict=True)
+        changes["action"] = [None if claims else action for action, claims in actions]
     if events.marks("function").any():  # A row with the times of entry and exit is read as an operation.
         blank = [None] * len(events)
         changes |= {"kind": ["internal"] * len(events), "function": blank, "op": blank}
@@ -177,49 +187,43 @@ def _claimed_terms(trace: Trace) -> list[int | None]:
     return claimed
 
 
-def _alternating_holds(trace: Trace) -> dict[str, list[Any]]:
-    """Return the columns `lock`, `holds` and `other`, with one acquire and at most one release for each hold."""
+def _alternating_holds(trace: Trace, logged: list[bool | None]) -> dict[str, list[Any]]:
+    """Return the columns `lock`, `holds` and `other`, with one acquire and at most one release for each hold.
+
+    Args:
+        logged: the column `holds` as it was read.
+    """
     events = packed(trace.events)
-    nodes, locks, logged, others = map(events.column, ("node", "lock", "holds", "other"))
+    nodes, locks, others = map(events.column, ("node", "lock", "other"))
     names: list[str | None] = [None] * len(events)
     holds: list[bool | None] = [None] * len(events)
-    held: defaultdict[str, dict[str, int]] = defaultdict(dict)  # by node, the acquire of each lock that it holds
+    held: defaultdict[str, list[str]] = defaultdict(list)  # by node
     depth: dict[tuple[str, str], int] = {}  # the acquires of the latest hold that no release has matched
     release: dict[tuple[str, str], int] = {}  # the release that has ended that hold so far
-    order = columns_of(trace).index
-    for at in order[events.marks("holds")[order]].tolist():
+    for at in columns_of(trace).index.tolist():
+        if logged[at] is None:
+            continue
         own = held[nodes[at]]
         # A release need not repeat the name, and a crash never does.
-        lock = locks[at] or (_ONLY_LOCK if logged[at] else next(reversed(own), _ONLY_LOCK))
+        lock = locks[at] or (own[-1] if own and not logged[at] else _ONLY_LOCK)
         use = (nodes[at], lock)
         is_state = marks_observation(others[at].get("observes"))
-        others[at] = {key: value for key, value in others[at].items() if key != "observes"} if is_state else others[at]
-        if logged[at] and lock in own and is_state:
-            continue
-        if logged[at] and lock in own:
+        if is_state:
+            others[at] = {key: value for key, value in others[at].items() if key != "observes"}
+        if logged[at] and lock not in own:
+            own.append(lock)
+            depth[use] = 1
+            names[at], holds[at] = lock, True
+        elif logged[at] and not is_state:
             depth[use] += 1
             others[at] = {**others[at], _REPEATED: True}
-            if SHARED not in others[at]:  # A reader has upgraded its lock. It is exclusive from here on.
-                _upgrade(own, lock, at, others, names, holds)
-        elif logged[at]:
-            own[lock], depth[use] = at, 1
-            names[at], holds[at] = lock, True
-        elif depth.get(use):
+        elif not logged[at] and depth.get(use):
             # A second acquire may be a renewal, so the first release ends the hold, unless another one follows.
-            start = own.pop(lock, None)
-            earlier = release[use] if start is None else start
-            if start is None:
-                names[earlier] = holds[earlier] = None
-            others[at] = others[earlier]
-            names[at], holds[at], release[use] = lock, False, at
+            if lock in own:
+                own.remove(lock)
+            else:
+                names[release[use]] = holds[release[use]] = None
+            names[at], holds[at] = lock, False
+            release[use] = at
             depth[use] -= 1
     return {"lock": names, "holds": holds, "other": others}
-
-
-def _upgrade(
-    own: dict[str, int], lock: str, at: int, others: list[Any], names: list[str | None], holds: list[bool | None]
-) -> None:
-    """Let an exclusive acquire replace the shared one that its node holds."""
-    if SHARED in others[own[lock]]:
-        names[own[lock]] = holds[own[lock]] = None
-        own[lock], names[at], holds[at] = at, lock, True

@@ -21,6 +21,7 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, accepted, unconfirmed, unknown, warned
 from dscheck.traces.logs.meaning.vocabulary import (
     SUCCESSES,
+    Form,
     Meaning,
     plain_name,
     rank_of_key,
@@ -92,7 +93,8 @@ def _unclear_outcome(_: TraceFinding, topic: Topic, reading: Reading) -> Objecti
     if topic.check != LOCKS or topic.events is None:
         return None
     for column in reading.recognition.survey.candidates("success"):
-        values = column.names_at(topic.beginnings) if column is not topic.events.column else set()
+        is_other_field = column is topic.events.column or column in topic.sources["mode"]
+        values = set() if is_other_field or column.key in ("error", "err") else column.names_at(topic.beginnings)
         unclear = sorted(value for value in values if plain_name(value) not in SUCCESSES)
         if unclear and len(values) > 1:
             suggestion = Suggestion(f"`{unclear[0]}` is a failed attempt", words={unclear[0]: Meaning.IGNORE})
@@ -136,13 +138,41 @@ def _unread_ending(finding: TraceFinding, topic: Topic, reading: Reading) -> Obj
     return None
 
 
+def _refused_attempt(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
+    """Object if a name such as `acquire_lock` is only an attempt, since a refusal follows it."""
+    attempts = (
+        [name for name, known in topic.events.names.items() if known.form is Form.COMMAND] if topic.events else []
+    )
+    if not (attempts and any(map(unread_names.is_refusal, reading.recognition.unread_names))):
+        return None
+    overlap = overlap_of(finding, reading.of_all_records)
+    for _, name in overlap.next_events() if overlap else ():
+        if unread_names.is_refusal(name):
+            suggestion = Suggestion(f"`{attempts[0]}` always succeeds", words={name: Meaning.IGNORE})
+            problem = f"{shortened(attempts[0])} may be only an attempt, since {shortened(name)} follows it."
+            return Objection(problem, suggestion, "If so, log `lock_acquired` when one succeeds.")
+    return None
+
+
+def _release_by_outsider(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
+    nodes = reading.recognition.nodes.names
+    releasers = {nodes.get(row) for row in topic.rows} - {nodes.get(row) for row in topic.beginnings}
+    overlap = overlap_of(finding, reading.of_all_records) if topic.check == LOCKS and releasers else None
+    if overlap is None or (row := overlap.release_by_outsider()) is None:
+        return None
+    place = overlap.recognition.survey.records[row].place
+    problem = f"Another node releases the lock ({place}), which may end the first hold."
+    return Objection(problem, None, "Log that release with the node of the holder.")
+
+
 def _expiry(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
     """Object if the first holder may have lost its lock to a time limit, and never releases it successfully."""
     survey = reading.recognition.survey
     ttls = [column for column in survey.candidates("ttl") if column.names_at(topic.beginnings)]
     outcomes = topic.sources.get("success", [])
     has_failed_release = topic.events and any(has_failed(outcomes, row) for row in topic.events.rows(Meaning.RELEASE))
-    if topic.check != LOCKS or reading.options.lease is not None or not (ttls or has_failed_release):
+    has_no_limit = topic.check == CLOCKS or finding.kind == TWO_LEADERS or reading.options.lease is not None
+    if has_no_limit or not (ttls or has_failed_release):
         return None
     overlap = overlap_of(finding, reading.of_all_records)
     if overlap is None or overlap.is_released():
@@ -150,6 +180,10 @@ def _expiry(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection 
     if not ttls:
         suggestion = Suggestion("each release ends its hold", fields={"success": "null"})
         return Objection("The first holder may have lost the lock earlier, since a release has failed.", suggestion)
+    if topic.check == LEADERS:
+        problem = f"The first leadership never ends, but may have expired: it has the key `{ttls[0].source}`."
+        never = Suggestion("it never expires", fields={"ttl": "null"})
+        return Objection(problem, never, "If it does, log its end, or a term with each leader.")
     problem = f"The first holder never releases the lock, which may have expired: it has the key `{ttls[0].source}`."
     if (lease := _lease_of(ttls[0], overlap)) is None:
         never = Suggestion("the lock never expires", fields={"ttl": "null"})
@@ -205,6 +239,19 @@ def _guessed_clock(_: TraceFinding, topic: Topic, __: Reading) -> Objection | No
     return None
 
 
+def _unread_messages(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
+    """Object if the verdict changes when names such as `send_append_entries` are read as sends and receives."""
+    words = unread_names.message_words(reading.recognition.unread_names) if topic.check == CLOCKS else {}
+    if not words:
+        return None
+    suggestion = Suggestion("these events send and receive messages", words=words)
+    other = reading.under(suggestion).finding(CLOCKS)
+    if other is None or other.outcome in (finding.outcome, TraceOutcome.UNKNOWN):
+        return None
+    problem = f"The result is {other.outcome} if {listed(map(shortened, words), 4)} are read as messages."
+    return Objection(problem, suggestion, "If they are none, give them the meaning `ignore`.")
+
+
 def _unread_clock_event(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
     """Object if an unread event may restart a clock, or may be a send that the counting has missed."""
     if topic.check != CLOCKS:
@@ -233,13 +280,24 @@ _IF_HARMLESS = "If it is none, give it the meaning `ignore`."
 _Test = Callable[[TraceFinding, Topic, Reading], Objection | Reading | None]
 _OF_REJECTIONS: tuple[_Test, ...] = (
     _guessed_clock,
+    unread_keys.time_against_lines,
+    _unread_messages,
     _unread_clock_event,
     unread_keys.several_runs,
     _semaphore,
     _unclear_outcome,
+    _refused_attempt,
+    unread_keys.holder_at_replicas,
+    unread_keys.leader_in_a_text,
     unread_keys.unnamed_lock,
     unread_keys.unnamed_group,
     _unread_ending,
+    _release_by_outsider,
     _expiry,
 )
-_OF_ACCEPTANCES: tuple[_Test, ...] = (_event_in_a_sentence, unread_keys.several_holders_in_a_node)
+_OF_ACCEPTANCES: tuple[_Test, ...] = (
+    unread_keys.time_against_lines,
+    _unread_messages,
+    _event_in_a_sentence,
+    unread_keys.several_holders_in_a_node,
+)

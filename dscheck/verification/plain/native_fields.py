@@ -9,9 +9,9 @@ from dataclasses import replace
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.events.event import ENTRY
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, warned
-from dscheck.traces.logs.meaning.detection.log_fields import EVENT_FIELDS
+from dscheck.traces.logs.meaning.detection.log_fields import EVENT_FIELDS, TEXT_KEYS
 from dscheck.traces.logs.plain.recognition import Recognition
-from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, Topic
+from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
 from dscheck.traces.logs.readers.csv_table import fields_of
 from dscheck.traces.logs.syntax.fields import KINDS
 from dscheck.traces.verdict import TraceReport, TraceResult
@@ -27,6 +27,8 @@ def has_native_fields(recognition: Recognition) -> bool:
     for name, key in zip(names, survey.keys, strict=True):
         parts = name.lower().split(".")  # `extra.hold`, or `vc.n1`
         column = survey.columns[key]
+        if name == "f" and any(topic.events and topic.events.column is column for topic in recognition.topics):
+            continue  # A column `operation` with values such as `lock_acquired` is not that of a history.
         has_kinds = "kind" in parts and any(kind.lower() in KINDS[1:] for kind in column.names_at(column.values))
         if has_kinds or not _DECISIVE.isdisjoint(parts):
             return True
@@ -39,10 +41,15 @@ def combined(ordinary: TraceReport, plain: TraceReport, recognition: Recognition
         return replace(ordinary, interrupted=True)
     if plain.errors or len(ordinary.traces) != len(plain.traces):
         return ordinary if ordinary.traces and not ordinary.errors else plain
-    if ordinary.errors:
-        return ordinary
+    if ordinary.errors:  # It may have read only some of the files, for lack of a node.
+        rejected = {one.check for result in ordinary.traces for one in result.findings if _is_rejection(one)}
+        return plain if all(map(recognition.topic, rejected)) else ordinary
     results = (_of_both(one, other, recognition) for one, other in zip(ordinary.traces, plain.traces, strict=True))
     return replace(ordinary, traces=tuple(results))
+
+
+def _is_rejection(finding: TraceFinding) -> bool:
+    return finding.outcome is TraceOutcome.REJECTED
 
 
 def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition) -> TraceResult:
@@ -56,13 +63,14 @@ def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition
             findings += filter(None, [other])
         elif topic is None or topic.is_native or other is None or other.outcome is TraceOutcome.NOT_ASKED:
             findings.append(finding)
-        elif other.outcome is TraceOutcome.UNKNOWN and ordinary.outcome is TraceOutcome.ACCEPTED:
+        elif ordinary.outcome is TraceOutcome.ACCEPTED and not _is_proof(other, topic):
             problem = other.reason.partition("\n")[0]
             findings.append(warned(finding, Omission(other.kind, problem, "")))
             notes += [] if finding.outcome is TraceOutcome.ACCEPTED else [f"{finding.check} is not checked. {problem}"]
         else:
             findings.append(other if _prevails(other, finding, topic) else finding)
-    if all(finding in plain.findings for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED):
+    asked = (finding for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED)
+    if not notes and all(finding in plain.findings for finding in asked):
         return plain
     result = replace(ordinary, findings=tuple(findings), notes=(*ordinary.notes, *notes))
     if any(finding in plain.answered for finding in findings):
@@ -70,6 +78,17 @@ def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition
     if result.outcome is TraceOutcome.UNKNOWN and plain.command:
         result = replace(result, advice="", suggestion=plain.suggestion, command=plain.command)
     return result
+
+
+def _is_proof(recognized: TraceFinding, topic: Topic) -> bool:
+    """Return whether a recognized finding is certain. A message `lock acquired` may be about a mutex of each node."""
+    is_text = (
+        topic.events is not None and topic.events.column.source in TEXT_KEYS and topic.events.column.key != "event"
+    )
+    may_be_local = topic.check == LOCKS and is_text and not (topic.sources["lock"] or topic.is_of_critical_section)
+    if recognized.outcome is TraceOutcome.REJECTED:
+        return not may_be_local
+    return recognized.outcome is TraceOutcome.ACCEPTED
 
 
 def _prevails(recognized: TraceFinding, ordinary: TraceFinding, topic: Topic) -> bool:
@@ -87,5 +106,5 @@ def _prevails(recognized: TraceFinding, ordinary: TraceFinding, topic: Topic) ->
 def _is_about_a_recognized_event(doubt: TraceFinding, recognition: Recognition) -> bool:
     """Return whether the ordinary readers doubt a line that looks like an event, and that is now read as one."""
     records = recognition.survey.records
-    rows = (row for topic in recognition.topics if topic.events and not topic.is_native for row in topic.events.rows())
+    rows = (row for topic in recognition.topics if topic.events and not topic.is_native for row in topic.rows)
     return any(records[row].place == doubt.place for row in rows)

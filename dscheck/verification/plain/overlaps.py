@@ -37,11 +37,25 @@ class Overlap:
 
     def unread_between(self) -> Iterator[tuple[int, str]]:
         """Yield the unread events, with their names, that may lie between the beginnings and concern the same lock."""
-        for row, name in self.recognition.unread.items():
-            is_before = all(self._precedes(row, beginning) for beginning in self._beginnings)
-            is_after = all(self._precedes(beginning, row) for beginning in self._beginnings)
-            if not (is_before or is_after) and self._may_be_of_same_lock(row):
-                yield row, name
+        return ((row, name) for row, name in self.recognition.unread.items() if self._may_lie_between(row))
+
+    def _may_lie_between(self, row: int) -> bool:
+        is_before = all(self._precedes(row, beginning) for beginning in self._beginnings)
+        is_after = all(self._precedes(beginning, row) for beginning in self._beginnings)
+        return not (is_before or is_after) and self._may_be_of_same_lock(row)
+
+    def release_by_outsider(self) -> int | None:
+        """Find a release between the beginnings by a node that never acquires, such as a reaper or an operator."""
+        holders = {self._nodes.get(row) for row in self._topic.beginnings}
+        others = (row for row in self._topic.rows if self._nodes.get(row) not in holders)
+        return next(filter(self._may_lie_between, others), None)
+
+    def next_events(self) -> Iterator[tuple[int, str]]:
+        """Yield the unread events that directly follow one of the beginnings at its node."""
+        for beginning in self._beginnings:
+            later = (row for row, node in self._nodes.items() if row > beginning and node == self._nodes.get(beginning))
+            if (row := min(later, default=None)) is not None and row in self.recognition.unread:
+                yield row, self.recognition.unread[row]
 
     def _may_be_of_same_lock(self, row: int) -> bool:
         named = [column for column in self._topic.sources.get("lock", ()) if row in column.values]

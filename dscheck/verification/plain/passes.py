@@ -104,10 +104,11 @@ def verify_plain_traces(
     """
     containers = containers_of(sources, options)
     groups = _groups(containers, options, verify)
-    if len(groups) == 1 and len(containers) == len(sources):
-        if ordinary is not None:
-            groups[0].ordinary_report = ordinary
-        return _report_on(groups[0])
+    empty = [source for source in sources if _is_empty(source)]
+    if len(groups) == 1 and len(containers) + len(empty) == len(sources):
+        if ordinary is not None or empty:
+            groups[0].ordinary_report = ordinary or verify(sources, options)
+        return _noting_empty_files(_report_on(groups[0]), empty)
     decided = {file for group in groups if _is_recognized(group) for file in group.files}
     rest = [source for source in sources if not (isinstance(source, str) and source in decided)]
     if rest and options.fields:
@@ -128,6 +129,20 @@ def verify_plain_traces(
         apart="" if options.reading.merge is False else "they have other keys, or the same nodes",
         skipped_parts=tuple(name for part in parts for name in part.skipped_parts),
     )
+
+
+def _is_empty(source: str | Trace) -> bool:
+    try:
+        return isinstance(source, str) and not open_source(source).head.strip()
+    except TraceError:
+        return False
+
+
+def _noting_empty_files(report: TraceReport, empty: Sequence[str | Trace]) -> TraceReport:
+    """Name the files without a line, such as that of a node which has logged nothing, on each recognized run."""
+    notes = tuple(f"{file} is empty." for file in empty)
+    results = (replace(one, notes=(*one.notes, *notes)) if one.is_recognized else one for one in report.traces)
+    return replace(report, traces=tuple(results))
 
 
 def _groups(containers: Mapping[str, str], options: VerifyOptions, verify: Verify) -> list[Reading]:
@@ -169,6 +184,8 @@ def _is_recognized(reading: Reading) -> bool:
     try:
         recognition = reading.recognition
     except TraceError:
+        return False
+    if recognition.without_node:  # Such as the prose of a database, beside the logs of the nodes.
         return False
     return bool(_new_topics(recognition) or (recognition.suggested and not has_native_fields(recognition)))
 

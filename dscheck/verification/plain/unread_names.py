@@ -31,6 +31,7 @@ _ENDINGS = _stems(
 )
 # These end a hold only if its holder logs them. From another node, they report an attempt that has failed.
 _OWN_ENDINGS = _stems("fail timeout timed error exception suspect unreachable")
+_REFUSALS = _stems("deni deny reject refus busy block wait queue conten fail timeout timed error")
 _TAKEOVERS = _stems("steal stole takeover preempt force")
 _RESTARTS = _stems("crash kill restart reboot recover start boot init reset join")
 _SENDS = _stems("send sent broadcast multicast bcast forward reply request ack$ gossip publish emit propos buffer")
@@ -83,6 +84,18 @@ def may_restart(name: str) -> bool:
 def may_send(name: str) -> bool:
     """Return whether an event may send a message, or show that a receive has only buffered one."""
     return _has(name, _SENDS) and not _has(name, (*_OWN_ENDINGS, "recv", "receiv"))
+
+
+def is_refusal(name: str) -> bool:
+    """Return whether an event says that an attempt has not succeeded, or not yet."""
+    return _has(name, _REFUSALS)
+
+
+def message_words(names: Iterable[str]) -> dict[str, Meaning]:
+    """Guess which names send and receive, as `send_append_entries` does."""
+    usable = [name for name in names if " " not in name and not _has(name, (*_OWN_ENDINGS, "drop", "not$"))]
+    sends = {name: Meaning.SEND for name in usable if _has(name, ("send", "sent", "broadcast"))}
+    return sends | {name: Meaning.RECV for name in usable if _has(name, ("recv", "receiv")) and name_of(name) is None}
 
 
 def is_arrival(name: str) -> bool:

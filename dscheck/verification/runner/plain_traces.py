@@ -8,6 +8,7 @@ from typing import Any
 from dscheck.base.limits import LimitReached
 from dscheck.base.wording import hint
 from dscheck.traces.account import Cause, Subject
+from dscheck.traces.causality.vector_rules import DUPLICATE
 from dscheck.traces.checks import subjects_of
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
@@ -90,8 +91,11 @@ def _begins_as_plain_trace(files: list[str], options: VerifyOptions) -> bool:
 
 
 def _lacks_verdict(report: TraceReport) -> bool:
-    causes = {finding.cause for result in report.traces for finding in result.findings}
-    is_undecided = report.errors or any(result.outcome is TraceOutcome.UNKNOWN for result in report.traces)
+    findings = [finding for result in report.traces for finding in result.findings]
+    causes = {finding.cause for finding in findings}
+    # Without its messages, the ordinary readers demand a tick on every line.
+    lacks_tick = any(finding.check == "causality" and finding.kind == DUPLICATE for finding in findings)
+    is_undecided = report.errors or lacks_tick or any(one.outcome is TraceOutcome.UNKNOWN for one in report.traces)
     return bool(is_undecided) and not report.interrupted and Cause.UNFINISHED not in causes
 
 

@@ -32,7 +32,7 @@ def lock_run(random, *, is_faulty):
             held.append(node)
             events.append({"node": node, "event": Meaning.ACQUIRE, "lock": lock})
         else:
-            events.append({"node": node, "event": "waiting", "lock": lock})
+            events.append({"node": node, "event": "polling", "lock": lock})
     return events
 
 

@@ -4,6 +4,7 @@ In a case, `;` separates the lines, and `a:name` stands for `process=a event=nam
 expected result may continue with `->` and the result of the suggested command.
 """
 
+import json
 import re
 import shlex
 
@@ -53,6 +54,43 @@ LOCKS = {
         "rejected",
     ),
     "an upgrade beside a reader": ("a:read_lock_acquired; b:read_lock_acquired; a:write_lock_acquired", "rejected"),
+    "a downgrade": (
+        "@1 a:write_lock_acquired; @2 a:read_lock_acquired; @3 a:write_lock_released; @4 b:read_lock_acquired",
+        "accepted",
+    ),
+    "a writer before a downgrade": (
+        "a:write_lock_acquired; a:read_lock_acquired; b:read_lock_acquired; a:write_lock_released",
+        "rejected",
+    ),
+    "a read hold that outlasts an upgrade": (
+        (
+            "@1 a:read_lock_acquired; @2 a:write_lock_acquired; @3 a:write_lock_released; @4 b:write_lock_acquired; "
+            "@5 a:read_lock_released"
+        ),
+        "rejected",
+    ),
+    "a flag for readers": ("a:lock_acquired shared=true; b:lock_acquired shared=true; a:lock_released", "accepted"),
+    "a flag for a writer": ("a:lock_acquired shared=true; b:lock_acquired shared=false; a:lock_released", "rejected"),
+    "a refused attempt": ("a:acquire_lock; b:acquire_lock; b:lock_denied; a:release_lock", "unknown -> rejected"),
+    "a release by a reaper": ("a:lock_acquired; reaper:lock_released; b:lock_acquired; b:lock_released", "unknown"),
+    "one hold at two replicas": (
+        (
+            "@1 a:lock_acquired client=x; @2 b:lock_acquired client=x; @3 a:lock_released client=x; "
+            "@4 b:lock_released client=x; @5 a:lock_acquired client=y; @6 b:lock_acquired client=y"
+        ),
+        "unknown -> accepted",
+    ),
+    "an unread time against the lines": (
+        "a:enter_cs elapsed=1s; b:enter_cs elapsed=1500ms; a:exit_cs elapsed=2s; b:exit_cs elapsed=3s",
+        "rejected",
+    ),
+    "buffered lines": (
+        (
+            "a:enter_cs elapsed=1s; a:exit_cs elapsed=4s; b:enter_cs elapsed=2s; b:exit_cs elapsed=3s; "
+            "a:enter_cs elapsed=5s"
+        ),
+        "unknown -> accepted",
+    ),
     "a renewal": (f"a:lock_acquired; {HANDOVER}", "accepted"),
     "a nested hold": (
         "a:lock_acquired; a:lock_acquired; a:lock_released; b:lock_acquired; a:lock_released",
@@ -135,6 +173,8 @@ NODES = {
 }
 LEADERS = {
     "one term": ("a:became_leader term=1; b:became_leader term=1", "rejected"),
+    "a stale leader on an own record": ("a:became_leader leader=a term=1; b:became_leader leader=a term=1", "rejected"),
+    "a lease": ("@1 a:became_leader ttl=1; @5 b:became_leader ttl=1", "unknown -> rejected"),
     "two terms": ("a:became_leader term=1; b:became_leader term=2; a:heartbeat_received term=2", "accepted"),
     "the term of an earlier event": (
         "a:campaign term=1; b:campaign term=1; a:became_leader; b:became_leader",
@@ -180,6 +220,13 @@ CLOCKS = {
     "a second receive": (
         "a:send to=b lamport=1; a:send to=b lamport=5; b:recv from=a lamport=2; b:recv from=a lamport=3",
         "rejected",
+    ),
+    "unread messages": (
+        (
+            "a:send to=b lamport=1; b:recv from=a lamport=2; a:send_append_entries to=b lamport=9; "
+            "b:recv_append_entries from=a lamport=3"
+        ),
+        "unknown -> rejected",
     ),
     "no senders": ("a:send lamport=4; c:send lamport=5; b:recv lamport=5; b:x lamport=5; b:recv lamport=9", "accepted"),
     "a peer in a text": (
@@ -314,3 +361,20 @@ def test_a_diagram_draws_only_the_messages_whose_send_is_certain(sends, arrows, 
     path = written(f"c:send to=a msg=OK lamport=1; {sends.strip('; ')}; b:recv from=a msg=OK lamport=2", tmp_path)
     (finding,) = verify([path], parse_options([path])).traces[0].answered
     assert sum(arrow.end is not None for arrow in finding.diagram.arrows) == arrows
+
+
+@pytest.mark.parametrize(("lock", "outcome"), [({}, "accepted"), ({"lock": "jobs"}, "rejected")])
+def test_an_unnamed_lock_in_a_log_of_roles_may_be_local(lock, outcome, tmp_path):
+    records = [{"node": "a", "role": "leader", "term": 1}, {"node": "b", "role": "follower", "term": 1}]
+    records += [{"node": node, "msg": "lock acquired", **lock} for node in "ab"]
+    lines = (json.dumps({"time": f"2026-03-01T10:00:0{at}Z", **record}) for at, record in enumerate(records))
+    (path := tmp_path / "app.log").write_text("\n".join(lines) + "\n")
+    assert summary(verify([str(path)], parse_options([str(path)]))) == outcome
+
+
+def test_the_empty_file_of_a_node_is_named(tmp_path):
+    path = written("a:enter_cs; a:exit_cs; b:enter_cs; b:exit_cs; a:enter_cs", tmp_path)
+    (empty := tmp_path / "c.log").touch()
+    (result,) = verify([path, str(empty)], parse_options([path])).traces
+    assert result.outcome == "accepted"
+    assert any("c.log" in note for note in result.notes)

@@ -91,8 +91,8 @@ _KEYS = {
     "to": "to receiver recipient target dst dest destination to_node to_process target_node msg_to peer",
     "from": "from sender source src from_node from_process source_node msg_from peer",
     "text": "details detail description info note comment message msg",
-    "success": "success succeeded ok acquired granted status result outcome",
-    "mode": "mode lock_mode lock_type",
+    "success": "success succeeded ok acquired granted status result outcome error err phase stage type",
+    "mode": "mode lock_mode lock_type access shared read_only exclusive type",
     "ttl": "ttl lease lease_time lease_duration expiry expires expires_at expires_in expire",
     "permits": "permits capacity available slots max_holders",
     "enter": "enter entry entered cs_enter enter_cs cs_entry cs_start acquire acquired",
@@ -119,7 +119,7 @@ NESTED_OBJECTS = (
 SUCCESSES = word_set("true 1 yes ok success succeeded successful granted acquired released locked done")
 FAILURES = word_set(
     "false 0 no fail failed failure denied rejected refused error timeout timedout busy blocked conflict contended "
-    "waiting wait queued pending requested attempt retry skipped notacquired"
+    "waiting wait queued pending requested attempt retry skipped notacquired invoke"
 )
 SHARED_MODES = frozenset({"shared", "share", "read", "reader", "r", "s", "sh", "ro"})
 LEADING_ROLES = frozenset({"leader", "primary", "master", "coordinator", "leading"})
@@ -211,6 +211,8 @@ _NOT_NOUNS = word_set(
     "started attempt wait waiting blocked buffer buffered queue queued delayed duplicate invalid loop thread"
 )
 
+_ANY_MESSAGE = word_set("message msg event packet")
+
 _SEPARATORS = lazy_pattern(r"[\s_.:/!-]+")
 _ENUM_CLASS = lazy_pattern(r"\A[A-Z][A-Za-z]*\.(?=\w+\Z)")  # `EventType.` in `EventType.SEND`
 _WORD = lazy_pattern(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+")
@@ -226,7 +228,7 @@ _SIGNS = (
     ),
     (("became", "becom", "elect", "promot", "leadership", "leader_l"), lazy_pattern(r"""(?:role|state)["']?\s*[=:]""")),
     (("lamport", "logical", "clock", "vector"), lazy_pattern(r"""\b[lv]c["']?\s*[=:]""")),
-    (("send", "sent"), lazy_pattern(r"""kind["']?\s*[=:]|\A(?!.*\b[lv]c\b)""")),
+    (("send", "sent", "cast", "recv", "receiv", "deliver"), lazy_pattern(r"""kind["']?\s*[=:]|\A(?!.*\b[lv]c\b)""")),
 )
 
 
@@ -280,7 +282,7 @@ def name_of(value: str) -> Name | None:
     for verb, noun in (words, words[::-1]):
         name = _names().get(verb)
         if name and name.meaning in (Meaning.SEND, Meaning.RECV) and noun.isalpha() and noun not in _NOT_NOUNS:
-            return name._replace(noun=noun)
+            return name._replace(noun="" if noun in _ANY_MESSAGE else noun)
     return None
 
 

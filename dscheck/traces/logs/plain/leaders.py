@@ -11,11 +11,14 @@ from dscheck.traces.logs.meaning.vocabulary import (
     Form,
     Meaning,
     plain_name,
+    word_set,
+    words_in,
 )
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
 from dscheck.traces.logs.plain.topic import LEADERS, Topic, copied, expression_of, meanings, origin, spelled, translated
 
 _ROLES = {Meaning.LEADER: "leader", Meaning.FOLLOWER: "follower"}
+_OWN = word_set("became become becomes becoming won acquired gained started")
 _BETWEEN = " @ "  # separates the values that a rule joins
 
 
@@ -81,7 +84,10 @@ def _role_columns(survey: Survey) -> list[tuple[Column, dict[str, str]]]:
         roles = {value: role for value, role in values.items() if role}
         is_about_roles = "role" in survey.stated.fields or plain_name(column.key) in ALIASES["role"]
         # `to: coordinator` may be a peer. As a role it comes with others, and with nothing else.
-        has_only_roles = len(roles) == len(values) and len(set(roles.values())) > 1
+        earlier = {
+            _role_of(survey, value) for one in survey.candidates("from") for value in one.names_at(column.values)
+        }
+        has_only_roles = len(roles) == len(values) and len({*roles.values(), *earlier} - {None}) > 1
         if roles and (has_only_roles or is_about_roles):
             found.append((column, roles))
     flags = (one for one in survey.candidates("is_leader") if {bool}.issuperset(map(type, one.values.values())))
@@ -117,26 +123,41 @@ def _counting_names(survey: Survey) -> tuple[Events | None, bool]:
     return max(options, key=lambda option: option[1], default=(None, False))
 
 
+def reports_in(events: Events) -> Events:
+    """Return the names that may be about another node. Only the leader itself logs `became_leader`."""
+    names = events.names.items()
+    leading = {value: name for value, name in names if name.meaning is Meaning.LEADER}
+    return Events(events.column, {value: name for value, name in leading.items() if _OWN.isdisjoint(words_in(value))})
+
+
 def _leader_columns(survey: Survey, events: Events | None) -> list[Column]:
     if events is None:
         return []
-    rows = events.rows(Meaning.LEADER)
+    rows = _about_the_key(survey, events).rows()
     return [column for column in survey.candidates("leader") if column.names_at(rows) and column.is_scalar_at(rows)][:1]
 
 
-def rules_of_reports(topic: Topic, nodes: list[Column]) -> list[str]:
+def _about_the_key(survey: Survey, events: Events) -> Events:
+    """Return the names whose leader a key names. That is all of them, if no other key names a node."""
+    leading = Events(events.column, {value: events.names[value] for value in events.spellings(Meaning.LEADER)})
+    has_writers = any(column.covers(leading.rows()) for column in survey.candidates("node"))
+    return reports_in(events) if has_writers and "leader" not in survey.stated.fields else leading
+
+
+def rules_of_reports(survey: Survey, topic: Topic, nodes: list[Column]) -> list[str]:
     """Return the rules for a record such as `leader_elected leader=n3`, which is about n3 whoever logs it.
 
     A report without a term may be late, so only the leader's own record counts, unless no record names its writer.
     """
     if topic.events is None or not topic.sources["leader"]:
         return []
-    column = topic.events.column
+    events = _about_the_key(survey, topic.events)
+    column = events.column
     (leader,) = topic.sources["leader"]
-    names = "|".join(expression_of(column, value) for value in topic.events.spellings(Meaning.LEADER))
+    names = "|".join(expression_of(column, value) for value in events.names)
     source = f'{column.source} + "{_BETWEEN}" + {leader.source}'
     between = re.escape(_BETWEEN).replace("\\", "")
-    reports = [row for row in topic.events.rows(Meaning.LEADER) if row in leader.values]
+    reports = [row for row in events.rows() if row in leader.values]
     writer = next((node for node in nodes if node.covers(reports)), None)
     if topic.sources["term"] or writer is None:
         return [f"node = {source}", rf"  /^(?:{names}){between}(.+)$/ -> \1", "  * -> null"]

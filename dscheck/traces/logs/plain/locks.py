@@ -1,5 +1,7 @@
 """Recognizes the acquires and releases of locks and critical sections."""
 
+from collections.abc import Callable
+
 from dscheck.traces.logs.meaning.vocabulary import (
     FAILURES,
     SHARED_MODES,
@@ -18,7 +20,7 @@ SECTION = "the critical section"  # the name of the lock that `enter_cs` acquire
 _ONLY_LOCK = "the lock"
 _TOPIC_KEYS = frozenset({"lock", "mutex", "cs", "critical"})
 _STATE_KEYS = frozenset({"state", "status"})
-_ACQUIRES_BY_RANK = (Form.DONE, Form.GRANTED, Form.COMMAND)
+_NO_ERROR = frozenset({"false", "0", "none", "nil", "<nil>", "null", "ok"})
 
 
 def recognize_locks(survey: Survey) -> Topic | None:
@@ -35,7 +37,7 @@ def recognize_locks(survey: Survey) -> Topic | None:
     outcomes = _outcome_columns(survey, events, rows)
     rows = [row for row in rows if not has_failed(outcomes, row)]
     named = _lock_columns(survey, events, rows)
-    modes = [column for column in survey.candidates("mode") if _shared_values(column)]
+    modes = [column for column in survey.candidates("mode") if column is not events.column and _shared_values(column)]
     rules = [
         *translated(
             "hold", events.column, {value: name.meaning is Meaning.ACQUIRE for value, name in events.names.items()}
@@ -77,25 +79,34 @@ def _counting_names(survey: Survey, events: Events) -> tuple[Events, bool]:
     def is_strong(value: str, name: Name) -> bool:
         return name.is_strong or (is_beside_lock and plain_name(value) in STRONG_BESIDE_LOCK)
 
-    def best(meaning: Meaning) -> dict[str, Name]:
-        """Return the strong names with a meaning, or else the weak ones. A stated word adds to either."""
-        names = {value: name for value, name in events.names.items() if name.meaning is meaning}
-        stated = {value: name for value, name in names.items() if survey.is_stated_word(value)}
-        known = {value: name for value, name in names.items() if value not in stated}
-        strong = {value: name for value, name in known.items() if is_strong(value, name)}
-        if meaning is Meaning.RELEASE:
-            return (strong or known) | stated
-        if stated and not strong:
-            return stated
-        chosen = strong or known
-        # `acquire` is only an attempt if `acquired` occurs too.
-        forms = {name.form for name in known.values() if name.form in _ACQUIRES_BY_RANK and name in chosen.values()}
-        form = min(forms, key=_ACQUIRES_BY_RANK.index, default=None)
-        return {value: name for value, name in chosen.items() if name.form in (Form.SECTION, form)} | stated
+    acquires = _acquires(survey, events, is_strong)
+    releases = {value: name for value, name in events.names.items() if name.meaning is Meaning.RELEASE}
+    stated = {value: name for value, name in releases.items() if survey.is_stated_word(value)}
+    strong = {value: name for value, name in releases.items() if value not in stated and is_strong(value, name)}
+    of_sections = {value: name for value, name in strong.items() if name.form is Form.SECTION}
+    has_only_sections = all(name.form is Form.SECTION for name in acquires.values())
+    releases = ((has_only_sections and of_sections) or strong or releases) | stated
+    begins = (is_strong(value, name) for value, name in events.names.items() if name.meaning is Meaning.ACQUIRE)
+    return Events(events.column, acquires | releases), any(begins)
 
-    acquires = best(Meaning.ACQUIRE)
-    chosen = Events(events.column, acquires | best(Meaning.RELEASE))
-    return chosen, any(is_strong(value, name) for value, name in acquires.items())
+
+def _acquires(survey: Survey, events: Events, is_strong: Callable[[str, Name], bool]) -> dict[str, Name]:
+    """Return the strong names that acquire, or else the weak ones. A stated word adds to the strong ones."""
+    names = {value: name for value, name in events.names.items() if name.meaning is Meaning.ACQUIRE}
+    stated = {value: name for value, name in names.items() if survey.is_stated_word(value)}
+    known = {value: name for value, name in names.items() if value not in stated}
+    # `acquire` is only an attempt if something says that it has succeeded, be that a weak name such as `granted`.
+    results = {value: name for value, name in known.items() if name.form is not Form.COMMAND}
+    strong = {value: name for value, name in results.items() if is_strong(value, name)}
+    if stated:
+        return _best_forms(strong) | stated
+    return _best_forms(strong or results or known)
+
+
+def _best_forms(names: dict[str, Name]) -> dict[str, Name]:
+    """Drop `lock_granted` if `lock_acquired` occurs too."""
+    has_done = any(name.form is Form.DONE for name in names.values())
+    return {value: name for value, name in names.items() if not (has_done and name.form is Form.GRANTED)}
 
 
 def _default_names(events: Events) -> dict[str, str]:
@@ -149,12 +160,14 @@ def _failures(column: Column, rows: list[int]) -> list[str]:
 
 
 def _is_status_code(column: Column) -> bool:
-    return plain_name(column.key) in ("status", "result", "outcome")
+    return plain_name(column.key) in ("status", "result", "outcome", "error", "err", "phase", "stage", "type")
 
 
 def is_failure(column: Column, row: int) -> bool:
     """Return whether a column says that the attempt in a record has failed. Under `status`, 0 may well be a success."""
     value = column.values.get(row)
+    if value is not None and plain_name(column.key) in ("error", "err"):
+        return plain_name(str(value)) not in _NO_ERROR
     if type(value) is int and _is_status_code(column):
         return False
     return isinstance(value, _Failed) or (value is not None and plain_name(str(value)) in FAILURES)
@@ -166,7 +179,11 @@ def has_failed(outcomes: list[Column], row: int) -> bool:
 
 
 def _shared_values(column: Column) -> list[str]:
-    return sorted(value for value in column.names_at(column.values) if plain_name(value) in SHARED_MODES)
+    """Return the values that mark a shared hold, as `READ_LOCK` does, or `false` under the key `exclusive`."""
+    if all(isinstance(value, bool) for value in column.values.values()):
+        return ["false" if plain_name(column.key) == "exclusive" else "true"]
+    values = column.names_at(column.values)
+    return sorted(value for value in values if SHARED_MODES.issuperset(set(words_in(value)) - {"lock"} or {""}))
 
 
 def _from_intervals(survey: Survey) -> Topic | None:

@@ -117,17 +117,18 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
         options += [(column, column) for column in unknown if _tells_sends_apart(column, sends, receives)]
 
     def selectivity(option: tuple[Column, Column]) -> int:
-        """Count the names that tell the sends apart, provided that most receives have one of them."""
+        """Count the names that are both sent and received."""
         sent, received = option
         if not (sent.is_scalar_at(sends) and received.is_scalar_at(receives) and sent.covers(sends)):
             return 0
-        names = sent.names_at(sends)
-        matches = sum(str(received.values.get(row)) in names for row in receives)
-        return len(names) if matches * 2 > len(receives) else 0
+        return len(sent.names_at(sends) & received.names_at(receives))
 
     best = max(options, key=selectivity, default=None)
     if best is None or not (selectivity(best) or "msg" in survey.stated.fields):
-        return MessageReading([], [], {})
+        # `request_received` and `response_sent` are different messages, as those of a client without a log.
+        if not by_noun.covers(messages.rows()):
+            return MessageReading([], [], {})
+        best = (by_noun, by_noun)
     sent, received = best
     if sent is by_noun:
         return MessageReading(translated("msg", messages.column, nouns), [], {})

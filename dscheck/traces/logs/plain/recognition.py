@@ -170,7 +170,7 @@ class Recognition:
         for topic in self.topics:
             lines += topic.rules
             if topic.check == LEADERS:
-                lines += rules_of_reports(topic, self.nodes.columns)
+                lines += rules_of_reports(self.survey, topic, self.nodes.columns)
         return "".join(f"{line}\n" for line in lines)
 
 
