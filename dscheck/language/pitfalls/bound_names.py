@@ -26,7 +26,7 @@ from dscheck.language.typechecking.type_rules import comparable, element_of, pla
 from dscheck.language.types import Map, Tuple, Unknown
 
 _ENDS_IN_FOR = re.compile(r"\bfor\s*\Z")
-_STATE_WORDS = frozenset(map(WordMeaning, ("now", "quiet", "silence")))
+_STATE_WORDS = frozenset({WordMeaning("now"), WordMeaning("quiet"), WordMeaning("silence")})
 
 
 def check_binders(ctx: Context, binders: tuple[syntax.Binder, ...], owner: object, tables: Tables) -> None:

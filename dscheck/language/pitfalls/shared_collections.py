@@ -126,7 +126,9 @@ def check_shared_collections(ctx: Context) -> None:
     while known < len(lasting.links):
         known = len(lasting.links)
         for process in ctx.declarations.processes.values():
-            for step in (*process.hooks.values(), *process.actions.values(), *process.handlers, *process.timeouts):
+            steps: list[syntax.Action | syntax.Handler | syntax.Hook | syntax.Timeout]
+            steps = [*process.hooks.values(), *process.actions.values(), *process.handlers, *process.timeouts]
+            for step in steps:
                 end = _Body(analysis, process, step, ctx.tables).run(lasting.copy())
                 lasting.links |= {link._replace(key=None) for link in end.links}
                 analysis.report(end.stale)

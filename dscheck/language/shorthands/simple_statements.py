@@ -244,7 +244,7 @@ class SimpleStatements:
         return substituted(node, lambda part: values.get(id(part)))
 
     def _in_order(self, operands: tuple[syntax.Expression, ...], into: _Statements) -> tuple[syntax.Expression, ...]:
-        values = []
+        values: list[syntax.Expression] = []
         tuples: dict[Span, syntax.Name] = {}
         for position, operand in enumerate(operands):
             if isinstance(operand, syntax.Spread) and self._has_effect(operand):  # `f(*l.pop())` pops only once.

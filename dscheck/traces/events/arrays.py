@@ -3,13 +3,14 @@
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-__all__ = ["Marks", "Matrix", "Numbers", "dense_codes", "first_occurrences", "grouped_order", "np"]
+__all__ = ["Bytes", "Marks", "Matrix", "Numbers", "dense_codes", "first_occurrences", "grouped_order", "np"]
 
 if TYPE_CHECKING:
     import numpy as np
     import numpy.typing as npt
 
     Numbers = npt.NDArray[np.signedinteger[Any]]
+    Bytes = npt.NDArray[np.uint8]
     Marks = npt.NDArray[np.bool_]
     Matrix = npt.NDArray[np.signedinteger[Any]]
 else:
@@ -25,7 +26,7 @@ else:
             return attribute
 
     np = _Numpy()
-    Numbers = Marks = Matrix = Any
+    Numbers = Bytes = Marks = Matrix = Any
 
 
 def first_occurrences(codes: Numbers, limit: int) -> Numbers:

@@ -3,7 +3,7 @@
 import ctypes
 from typing import NamedTuple
 
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import Bytes, Numbers, np
 
 LEAST_MASK = 0xFD
 MASK_OF_ID = 0xFF
@@ -18,7 +18,7 @@ class NumberedShapes(NamedTuple):
         starts: the offset of each line, and that of the end.
     """
 
-    masked: Numbers
+    masked: Bytes
     shapes: Numbers
     starts: Numbers
 

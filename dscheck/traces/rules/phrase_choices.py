@@ -145,7 +145,7 @@ class PhraseChoices:
 
     def _marks_choice(self) -> Choice | None:
         """Ask about punctuation that alone tells two values of a template apart, or that a rule searches for."""
-        marks = {}
+        marks: dict[tuple[str, str], str] = {}
         doubt = None
         for template, value, texts in self._marked():
             column = _last_column(template)
@@ -157,7 +157,7 @@ class PhraseChoices:
             if len(spellings) > 1 or any(part in text for part in sought for text in spellings):
                 marks |= {(template.text, text): text.strip(QUOTES) for text in dropped}
                 doubt = doubt or _marks_doubt(self._place_of(column, value), column[1], max(spellings))
-        return doubt and Choice(doubt, [PhraseReading(marks=marks)])
+        return None if doubt is None else Choice(doubt, [PhraseReading(marks=marks)])
 
     # --- White space ---
 
@@ -179,7 +179,7 @@ class PhraseChoices:
                     problem = f"has a value that differs from another only in white space: {value!a} and {other!a}"
                     remedy = "Use the same white space in all lines."
                     doubt = doubt or _doubt(self._place_of(column, value), problem, remedy)
-        return doubt and Choice(doubt, [PhraseReading(spaces=spaces)])
+        return None if doubt is None else Choice(doubt, [PhraseReading(spaces=spaces)])
 
     def _fixed_values(self, column: Column, phrases: set[Column]) -> set[str]:
         """Return the values that are compared with a column and come from no phrase."""
@@ -206,7 +206,7 @@ class PhraseChoices:
                 for line, (phrase, text) in longer.items():
                     continued[line] = known.get(with_plain_spaces(text), text)
                     doubt = doubt or _lines_doubt(line[0], phrase.template, text)
-        return doubt and Choice(doubt, [PhraseReading(continued=continued)])
+        return None if doubt is None else Choice(doubt, [PhraseReading(continued=continued)])
 
     def _continuations(self) -> dict[tuple[Column, str], dict[tuple[Place, str], tuple[Continued, str]]]:
         """Return, for a column and a value, the lines in its group that go on after that value, and their texts."""

@@ -4,7 +4,7 @@ from collections.abc import Hashable, Mapping
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.traces.events.arrays import Numbers
+from dscheck.traces.events.arrays import Bytes
 from dscheck.traces.logs.meaning.entries import EntryReader, LogEntry
 from dscheck.traces.logs.meaning.node_logs import process_id
 from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, WRITER, Parts, ShapePlan
@@ -64,7 +64,7 @@ class EntryParts:
         return entry, parts
 
 
-def corrected_times(plan: ShapePlan, name: Hashable, matrix: Numbers) -> list[Any]:
+def corrected_times(plan: ShapePlan, name: Hashable, matrix: Bytes) -> list[Any]:
     """Like `plan.copied`, for the time that the envelope has if there is one. Each line's own time corrects it."""
     times = plan.copied(name, matrix)
     if plan.parts.get(_WRITTEN_TIME) is None:

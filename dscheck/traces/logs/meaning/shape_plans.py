@@ -11,7 +11,7 @@ from collections.abc import Callable, Hashable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import Bytes, np
 from dscheck.traces.logs.meaning.entries import LogEntry
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.syntax.files.sources import LineBlock
@@ -71,7 +71,7 @@ class ShapePlan:
         """Return the columns from which a part is copied."""
         return self._copies[name].columns if name in self._copies else []
 
-    def copied(self, name: Hashable, matrix: Numbers) -> list[Any]:
+    def copied(self, name: Hashable, matrix: Bytes) -> list[Any]:
         """Return a part of each line in a matrix, as it is written. A part that the lines lack is None."""
         if name not in self._copies:
             return [self.parts.get(name)] * len(matrix)

@@ -5,7 +5,7 @@ from collections.abc import Callable, Hashable, Mapping, Sequence
 from itertools import repeat
 from typing import Any
 
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import Bytes, Numbers, np
 from dscheck.traces.logs.meaning.detection.writers import Writer
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
 from dscheck.traces.logs.meaning.entry_parts import corrected_times
@@ -14,7 +14,7 @@ from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
 from dscheck.traces.logs.syntax.shapes import Shape
 
-_Cut = Callable[[ShapePlan, Numbers], Sequence[Any]]  # gives a value for each row of a matrix
+_Cut = Callable[[ShapePlan, Bytes], Sequence[Any]]  # gives a value for each row of a matrix
 
 
 class ShapedBlock(EntryBlock):
@@ -98,7 +98,7 @@ class ShapedBlock(EntryBlock):
         if name == "level":
             return self._part(indices, self._level)
 
-        def cut(plan: ShapePlan, matrix: Numbers) -> Sequence[Any]:
+        def cut(plan: ShapePlan, matrix: Bytes) -> Sequence[Any]:
             if name == "message" and plan.parts.get((FIELD, name)) is None:
                 return plan.copied(name, matrix)
             is_nested = (FIELD, name) not in plan.parts and member(plan.entry.fields(), name) is not None
@@ -113,17 +113,17 @@ def _style_of(plan: ShapePlan) -> tuple[bool, str]:
     return plan.entry.is_prose, plan.entry.time_key
 
 
-def _rows(plan: ShapePlan, group: str, matrix: Numbers) -> list[tuple[Any, ...]]:
+def _rows(plan: ShapePlan, group: str, matrix: Bytes) -> list[tuple[Any, ...]]:
     columns = [plan.copied((group, key), matrix) for key in plan.keys(group)]
     return list(zip(*columns, strict=True) if columns else repeat((), len(matrix)))
 
 
-def _members(plan: ShapePlan, group: str, matrix: Numbers) -> list[dict[str, Any]]:
+def _members(plan: ShapePlan, group: str, matrix: Bytes) -> list[dict[str, Any]]:
     keys = plan.keys(group)
     return [dict(zip(keys, row, strict=True)) for row in _rows(plan, group, matrix)]
 
 
-def _writers(plan: ShapePlan, matrix: Numbers) -> list[Writer]:
+def _writers(plan: ShapePlan, matrix: Bytes) -> list[Writer]:
     keys = plan.keys(WRITER)
     rows = _rows(plan, WRITER, matrix)
     writers = {row: tuple(zip(keys, row, strict=True)) for row in set(rows)}

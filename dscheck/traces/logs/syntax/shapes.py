@@ -7,7 +7,7 @@ if those have equal lengths. Such lines form a matrix of bytes, in which each va
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from dscheck.traces.events.arrays import Numbers, grouped_order, np
+from dscheck.traces.events.arrays import Bytes, Numbers, grouped_order, np
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.native.library import native_library
 from dscheck.traces.native.line_shapes import LEAST_MASK, MASK_OF_ID, number_shapes
@@ -26,7 +26,7 @@ class Shape(NamedTuple):
 
     masked: bytes
     indices: Numbers
-    matrix: Numbers
+    matrix: Bytes
 
     @property
     def has_ids(self) -> bool:

@@ -223,7 +223,7 @@ class CopiedEvents:
         else:
             parsed, models = parsed_times(written, clocks, parse, in_seconds=parser.defaults.unit in (None, "s"))
             parser.fractions.add_alike(lines, lines[models])
-            times = np.where(parsed == ABSENT, None, parsed).tolist()
+            times = [None if time == ABSENT else time for time in parsed.tolist()]
         for at in [at for at, time in enumerate(times) if time is None and plans[at].time_field]:
             others = columns.setdefault("other", [ATTRIBUTE_DEFAULTS["other"]] * len(plans))
             others[at] = {"timestamp": written[at], **others[at]}

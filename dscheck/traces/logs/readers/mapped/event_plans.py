@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Mapping
 from copy import copy
 from typing import Any, NamedTuple
 
-from dscheck.traces.events.arrays import Numbers
+from dscheck.traces.events.arrays import Bytes
 from dscheck.traces.events.event import GROUP_SYNONYMS, Event
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ATTRIBUTE_DEFAULTS
@@ -73,7 +73,7 @@ class EventPlan:
         self._plan = plan
         self._data = data
 
-    def columns(self, matrix: Numbers) -> dict[str, list[Any]] | None:
+    def columns(self, matrix: Bytes) -> dict[str, list[Any]] | None:
         """Return the attributes of the events of some lines, or None if one is invalid.
 
         A column has one value if all share it. `time` is still as it was written, and `seq` and `op` are only
@@ -102,7 +102,7 @@ class EventPlan:
 
 
 def event_plan(
-    plan: ShapePlan, line: Numbers, entry: Entry, event: Event, mapping: FieldMapping, node_key: str
+    plan: ShapePlan, line: Bytes, entry: Entry, event: Event, mapping: FieldMapping, node_key: str
 ) -> EventPlan | None:
     """Return the plan for the copies of an event, or None if each needs the general reader.
 
@@ -148,12 +148,12 @@ def _part(plan: ShapePlan, key: str) -> tuple[str, str]:
     return parts[0] if parts else (RECORD, key)
 
 
-def _logged_values(plan: ShapePlan, key: str, matrix: Numbers) -> list[Any]:
+def _logged_values(plan: ShapePlan, key: str, matrix: Bytes) -> list[Any]:
     part = _part(plan, key)
     return corrected_times(plan, part, matrix) if key == TIME else plan.copied(part, matrix)
 
 
-def _varying_keys(plan: ShapePlan, line: Numbers, logged: LogRecord) -> set[str] | None:
+def _varying_keys(plan: ShapePlan, line: Bytes, logged: LogRecord) -> set[str] | None:
     """Return the keys whose values differ between the lines, or None if the plan cannot account for the record."""
     own = {*plan.keys(RECORD), *plan.keys(FIELD)}
     if logged.conflicts or len(set(map(str.lower, own))) < len(own):  # `lock` and `Lock` may contradict each other.
