@@ -83,5 +83,5 @@ def test_each_run_ends_with_a_look_at_its_network(outcome, require_working, expe
     networks.places = Mock(require_working=require_working, lacks_ipv6=False, lost_datagrams=lambda: 1)
     run._cluster = SimpleNamespace(resources=[networks])
     run._injector = SimpleNamespace(injected=tuple)
-    run.workload = None
+    run.workload = run.violated_at_timeout = None
     assert run.perform().outcome is expected

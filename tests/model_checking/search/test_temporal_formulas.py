@@ -267,7 +267,7 @@ def test_enabled_keeps_its_arguments_apart_from_the_parameters_of_the_action(eng
 
 
 def test_trace_validation_says_that_it_does_not_check_a_formula(tmp_path):
-    (tmp_path / "spec.dsc").write_text(COUNTER + "progress f: always C.x == 0\n")
+    (tmp_path / "spec.dsc").write_text(COUNTER + "progress f: eventually always C.x == 0\n")
     (tmp_path / "run.jsonl").write_text('{"format": "dscheck-trace/1"}\n{"node": "C", "action": "climb"}\n')
     report = dscheck.verify(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc")
     assert "not checked along a trace: `f`" in str(report)

@@ -26,7 +26,7 @@ def test_each_format_is_recognised_by_its_sample(name: str) -> None:
     text, options = SAMPLES[name]
     reader, why = choose(source_of(text, "log"), None, ReadOptions(**options))
     assert reader.name == name
-    assert why.startswith(f"{name}, since ")
+    assert why.startswith((f"{name}, since ", f"{name}, as mapping says"))
     assert read(text, **options) == read(text, None, **options)
     assert {trace.format for trace in read(text, **options)} == {name}
 

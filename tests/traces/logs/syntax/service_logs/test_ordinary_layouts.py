@@ -240,7 +240,7 @@ def test_earlier_term_of_a_message_is_an_assumption(verify, term, is_assumed):
     [
         (["a leader_epoch=3", "a role=leader", "a role=follower", "b leader_epoch=3", "b role=leader"], "rejected"),
         (["a leader_epoch=3", "a role=leader", "b leader_epoch=4", "b role=leader"], "accepted"),
-        (["a is_leader=true leader_epoch=3", "b is_leader=true leader_epoch=3"], "unknown"),
+        (["a is_leader=true leader_epoch=3", "b is_leader=true leader_epoch=3"], "rejected"),
         (["a role=leader term=3", "b from=c term=3", "b index=4 term=1", "b role=leader"], "rejected"),
         (["a role=leader term=3", "b role=follower term=3", "b msg=\"set role='leader'\""], "unknown"),
         (['a kind=send msg_id="an order"', *['b kind=recv msg_id="an order"'] * 2], "rejected"),

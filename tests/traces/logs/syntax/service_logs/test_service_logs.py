@@ -90,7 +90,6 @@ def test_the_proposed_translation_of_a_kind_works(write):
         "role=leader term=2",
         '{"level":"info","node":"c","raft":{"role":"leader","term":2}}',
         "c became leader in term 2",
-        'level=info node=c msg="became leader" term=2',
     ],
 )
 def test_a_line_that_may_hide_a_violation_prevents_acceptance(write, good, line):
@@ -100,6 +99,13 @@ def test_a_line_that_may_hide_a_violation_prevents_acceptance(write, good, line)
     assert ":3" in str(report)
     assert "--skip-unmatched" in str(report)
     assert dscheck.verify(log, skip_unmatched=True).ok
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("good", [LOGFMT, JSON])
+@pytest.mark.parametrize("message", ["became leader", "won election"])
+def test_a_constant_message_names_a_second_leader(write, good, message):
+    assert dscheck.verify(write(f'{good}level=info node=c msg="{message}" term=2\n')).outcome == "rejected"
 
 
 def test_a_file_without_events_prevents_acceptance(write):
@@ -192,7 +198,6 @@ def test_the_result_of_a_logged_operation_is_its_value():
         "is_leader=true",
         "mode=<Mode.LEADER: 2>",
         "state=candidate->leader",
-        'msg="won election"',
         'msg="I am now the leader"',
         "role=voter status=Leader",
     ],
