@@ -6,6 +6,7 @@ from dscheck.base.diagnostics import Fix, Label
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo, Tables
+from dscheck.language.keywords import PYTHON_VALUES
 from dscheck.language.message_flow import Sends, sender_type
 from dscheck.language.omitted_features import FIELD_IN_GUARD
 from dscheck.language.restrictions import check_guards_first
@@ -102,6 +103,7 @@ def _check_handler(ctx: Context, process: ProcessInfo, handler: syntax.Handler, 
             a_type = Map(sender, a_type)
         is_variable = parameter.name in process.variables
         inner = inner.bind(parameter, a_type, "a field of the message", "" if is_variable else FIELD_IN_GUARD)
+        _warn_about_python_value(ctx, parameter)
     if handler.sender is not None and handler.sender.name in ctx.declarations.processes:
         advice = f"write `from {'q' if handler.threshold is None else 'Q'} in {handler.sender.name}`"
         text = f"`{handler.sender.name}` would shadow a process of the same name"
@@ -125,6 +127,19 @@ def _warn_about_misplaced_field(ctx: Context, handler: syntax.Handler, fields: l
                 advice=f"follow the order of `{handler.message.name}({', '.join(fields)})`, or choose another name",
             )
             return
+
+
+def _warn_about_python_value(ctx: Context, field: syntax.Identifier) -> None:
+    """Warn about `on Vote(True)` in a spec where that binds a name."""
+    if value := PYTHON_VALUES.get(field.name):
+        ctx.findings.warning(
+            "DS0429",
+            f"`{field.name}` is a new name here, so it matches every value",
+            field.span,
+            "this does not test the field",
+            advice=f"write `{value}`",
+            fix=Fix(field.span, value, f"write `{value}`"),
+        )
 
 
 def check_uncalled(ctx: Context) -> None:

@@ -8,7 +8,7 @@ from tests.support.fixtures.error_pages import PACKAGE, codes_of, examples
 
 PAGES = sorted((PACKAGE / "language" / "errors").glob("DS0[1-47]*.md"))
 # Nothing reports these codes, but `dscheck explain` answers for every code that a saved report can hold.
-RETIRED = {"DS0313", "DS0429"}
+RETIRED = {"DS0313"}
 
 
 def test_wrong_examples_give_exactly_their_code() -> None:

@@ -218,7 +218,7 @@ def test_a_python_value_in_a_pattern_selects_messages(pattern, declaration, is_h
 message Reply(ok: bool?)
 {declaration}
 process Client:
-    var handled = false
+    var handled = False
     on start: send Reply(false) to self
     on Reply({pattern}): handled = true
 invariant ignored: not Client.handled

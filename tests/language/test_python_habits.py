@@ -144,3 +144,11 @@ def test_no_fix_is_offered_that_would_compile_with_another_meaning(wrong):
 @pytest.mark.parametrize("line", ["n 1", "n = max(1 2)"])
 def test_a_guessed_token_is_offered_only_if_the_declaration_then_parses(line, rest, is_offered):
     assert (errors_of(f"    action go:\n        {line}{rest}")[0].fix is not None) is is_offered
+
+
+@pytest.mark.parametrize(
+    ("handler", "is_a_name"),
+    [("(True): pass", True), ("(False): b = False", True), ("(True): b = False", False), ("(true): pass", False)],
+)
+def test_a_python_value_in_a_pattern_is_a_name_only_if_the_spec_has_no_such_value(handler, is_a_name):
+    assert any(warning.code == "DS0429" for warning in read(f"    on Vote{handler}").warnings) is is_a_name

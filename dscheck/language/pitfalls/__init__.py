@@ -16,7 +16,9 @@ from dscheck.language.checked import Tables
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 
-FAILS_STRICT = frozenset({"DS0331", "DS0340", "DS0432", "DS0433", "DS0435", "DS0436", "DS0437", "DS0438", "DS0499"})
+FAILS_STRICT = frozenset(
+    {"DS0331", "DS0340", "DS0429", "DS0432", "DS0433", "DS0435", "DS0436", "DS0437", "DS0438", "DS0499"}
+)
 """The warnings that say that a result may differ from Python's, or that a property may test nothing."""
 SUSPICIONS = frozenset({"DS0431", "DS0434"})
 """The warnings that are also repeated beside each verdict, but change no exit code."""

@@ -59,12 +59,30 @@ def without_declaration_shorthands(spec: syntax.Spec, source: SourceFile, findin
             case syntax.Handler() | syntax.ConditionalSend() | syntax.Choose(by_chance=True):
                 is_needed = True
     if bound & PYTHON_VALUES.keys() or is_needed:
-        values |= PYTHON_VALUES.keys() - _declared_outside_patterns(spec)
+        values |= _python_values_in_patterns(spec)
     if not (is_needed or bound & values or any(map(str.isdigit, bound))):
         return spec
     from dscheck.language.shorthands.declarations import expand_declarations
 
     return expand_declarations(spec, values, source, findings)
+
+
+def _python_values_in_patterns(spec: syntax.Spec) -> set[str]:
+    """Return those of `True`, `False` and `None` that are values in a pattern.
+
+    A handler may bind them as names, unless the spec uses one of them as a value anywhere. Saved specs rely on that.
+    """
+    words = PYTHON_VALUES.keys() - _declared_outside_patterns(spec)
+    fields: set[str] = set()
+    reads_of_fields: set[int] = set()
+    for handler in (node for node in walk(spec) if isinstance(node, syntax.Handler)):
+        if own := words & {name.name for name in handler.parameters}:
+            fields |= own
+            reads_of_fields |= {
+                id(node) for node in walk(handler) if isinstance(node, syntax.Name) and node.name in own
+            }
+    reads = {id(node) for node in walk(spec) if isinstance(node, syntax.Name) and node.name in words}
+    return words if reads - reads_of_fields else words - fields
 
 
 def _declared_outside_patterns(spec: syntax.Spec) -> set[str]:
