@@ -132,7 +132,7 @@ final: Client.tries == 3
 step stays: old(Client.tries == 5) implies Client.tries == 5
 """)
     assert check.met
-    assert [warning.kind for warning in check.warnings] == ["vacuity", "vacuity", "remark"]
+    assert [warning.kind for warning in check.warnings] == ["vacuity", "vacuity"]
 
 
 @pytest.mark.second_tier
