@@ -68,7 +68,7 @@ def test_many_slips_are_explained(seeds):
 @pytest.mark.parametrize(
     ("line", "replacement", "outcome"),
     [
-        ("on Vote(true)", "True", slips.SAME_MEANING),
+        ("on Vote(true)", "True", slips.WARNED),
         ("invariant backed", "Leader.enough", slips.REFUSED),
         ("invariant backed", "Leader.granted", slips.WARNED),
         ("on Vote(true)", "logs", slips.WELL_TYPED),
