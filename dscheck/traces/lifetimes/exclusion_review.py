@@ -12,7 +12,7 @@ from dscheck.traces.lifetimes.node_output import NodeOutput
 from dscheck.traces.lifetimes.rivals import has_several_processes, unless_nodes_hide_rivals, unless_process_survives
 from dscheck.traces.lifetimes.silences import unless_leader_was_killed, unless_node_was_paused
 from dscheck.traces.lifetimes.subjects import unless_subject_is_unresolved
-from dscheck.traces.rules.guessed_nodes import OtherNodes
+from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes
 
 
 class ExclusionRun(NamedTuple):

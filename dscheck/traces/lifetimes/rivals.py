@@ -19,7 +19,7 @@ from dscheck.traces.lifetimes.origins import origins_of
 from dscheck.traces.lifetimes.restarts import Line, successions
 from dscheck.traces.lifetimes.silences import crash_after, with_presumed_crashes
 from dscheck.traces.logs.syntax.service_logs.log_lines import PID
-from dscheck.traces.rules.guessed_nodes import OtherNodes
+from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes
 
 
 def unless_nodes_hide_rivals(

@@ -19,7 +19,7 @@ from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
 from dscheck.traces.lifetimes.subjects import with_resolved_subjects, writers_in
 from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM
-from dscheck.traces.rules.guessed_nodes import OtherNodes, other_nodes
+from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes, other_nodes
 from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.traces.wording.facts import with_facts
 from dscheck.verification.declared.rule_fields import set_rule_fields

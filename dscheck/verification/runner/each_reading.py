@@ -20,7 +20,7 @@ from dscheck.verification.runner.pass_context import PassContext
 from dscheck.verification.runner.two_times import decide_by_each_time
 
 if TYPE_CHECKING:
-    from dscheck.traces.rules.phrase_choices import Choice
+    from dscheck.traces.rules.doubting.phrase_choices import Choice
 
 _KIND = Cause.UNREADABLE.value
 _MAX_READINGS = 64  # for one finding

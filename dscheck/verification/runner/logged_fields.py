@@ -26,7 +26,7 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.templates.needs import OTHER_LINE
 from dscheck.traces.logs.templates.printed_lines import PrintedLines
-from dscheck.traces.rules.guessed_nodes import OtherNodes, other_nodes
+from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes, other_nodes
 from dscheck.traces.wording.facts import with_facts
 
 Check = Callable[[Trace], TraceFinding]

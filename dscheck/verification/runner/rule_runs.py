@@ -20,13 +20,13 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.templates.reader import RuleReader
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.rules.checker import RuleChecker
-from dscheck.traces.rules.levels import with_traceback_warning
+from dscheck.traces.rules.evaluating.levels import with_traceback_warning
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.verification.declared.fields import read_rule_file
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
 
 if TYPE_CHECKING:
-    from dscheck.traces.rules.phrase_choices import PhraseChoices
+    from dscheck.traces.rules.doubting.phrase_choices import PhraseChoices
     from dscheck.verification.declared.translation import Translator
 
 _OF_OTHER_CHECKS = (
@@ -229,7 +229,7 @@ class RuleRun:
 
     def phrase_choices(self, trace: Trace, file: str) -> "PhraseChoices":
         """Return what a trace that `read` has returned leaves open about the captures of several words."""
-        from dscheck.traces.rules.phrase_choices import PhraseChoices
+        from dscheck.traces.rules.doubting.phrase_choices import PhraseChoices
 
         if self.translator:
             from dscheck.verification.declared.views import DeclaredRun

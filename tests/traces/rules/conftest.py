@@ -6,4 +6,4 @@ import pytest
 @pytest.fixture
 def quick_rules(monkeypatch):
     """Omit the reasons of a rejection, which take longer than the verdict does."""
-    monkeypatch.setattr("dscheck.traces.rules.explanation.Explanation._reasons", lambda *_: [])
+    monkeypatch.setattr("dscheck.traces.rules.explaining.explanation.Explanation._reasons", lambda *_: [])

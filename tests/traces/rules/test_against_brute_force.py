@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.traces.rules import trees
+from dscheck.traces.rules.evaluating import trees
 from tests.support.fixtures.sweeps import slow_blocks
 from tests.support.oracles.rule_formulas import SECOND, Formulas, generated_trace, interleavings, truths
 
@@ -48,7 +48,7 @@ def test_verdicts_agree_with_all_interleavings(seeds: range, tmp_path: Path, mon
     outcomes: Counter[str] = Counter()
     for seed in seeds:
         monkeypatch.setattr(trees, "FANOUT", 2 + seed % 3)  # Short traces then have trees of several levels.
-        monkeypatch.setattr("dscheck.traces.rules.neighbours.MAX_CANDIDATES", 2 if seed % 5 == 0 else 32)
+        monkeypatch.setattr("dscheck.traces.rules.evaluating.neighbours.MAX_CANDIDATES", 2 if seed % 5 == 0 else 32)
         outcomes[compare(seed, tmp_path)] += 1
     print(outcomes)
     assert min(outcomes["accepted"], outcomes["rejected"]) > len(seeds) // 5

@@ -5,8 +5,8 @@ import json
 import pytest
 
 import dscheck
-from dscheck.traces.rules.levels import possible_scales
-from dscheck.traces.rules.node_numbers import numbers_of
+from dscheck.traces.rules.evaluating.levels import possible_scales
+from dscheck.traces.rules.evaluating.node_numbers import numbers_of
 from tests.support.rule_logs import verdict, verified
 from tests.support.short_traces import records_in
 

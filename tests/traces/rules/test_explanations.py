@@ -3,8 +3,8 @@
 import pytest
 
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.rules import explanation
-from dscheck.traces.rules.evaluation import TooMuchWork
+from dscheck.traces.rules.evaluating.evaluation import TooMuchWork
+from dscheck.traces.rules.explaining import explanation
 from dscheck.verification.runner.verification import verify
 from tests.support.rule_logs import verified
 

@@ -7,7 +7,7 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
-from dscheck.traces.rules import evaluation, trees
+from dscheck.traces.rules.evaluating import evaluation, trees
 from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.rule_logs import verdict, verified
 

@@ -15,7 +15,7 @@ from dscheck.language.inputs import find_specs
 from dscheck.testing.pytest_support.expected_trace import difference, expected_of
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.logs.templates import extraction
-from dscheck.traces.rules import evaluation
+from dscheck.traces.rules.evaluating import evaluation
 from dscheck.verification.runner import verification
 from tests.support.rule_logs import verdict, verified
 

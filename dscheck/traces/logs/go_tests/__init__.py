@@ -8,6 +8,6 @@
 | `replays` | Finds the lines that Go has replayed from its cache | `cache` |
 | `cache` | Remembers those lines while files are verified | the checks and the runner |
 
-What a replay means for a verdict is decided in `checks.replayed_times`, `rules.replayed_claims` and
+What a replay means for a verdict is decided in `checks.replayed_times`, `rules.doubting.replayed_claims` and
 `runner.cached_tests`. `logs.readers.log_splitting` divides a suite into its tests.
 """

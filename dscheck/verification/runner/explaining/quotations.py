@@ -21,7 +21,7 @@ from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.rules.values import as_text
+from dscheck.traces.rules.evaluating.values import as_text
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.verification.runner.explaining.diagrams import with_labels
 

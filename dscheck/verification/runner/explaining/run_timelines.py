@@ -35,7 +35,7 @@ from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by, run_log_lines
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.rules.bounds import Column
+from dscheck.traces.rules.evaluating.bounds import Column
 from dscheck.traces.run_results import RunResult
 from dscheck.verification.runner.explaining.excerpts.masking import masked
 from dscheck.verification.runner.rule_runs import rule_run_for

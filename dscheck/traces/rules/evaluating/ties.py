@@ -18,10 +18,10 @@ from itertools import combinations, permutations
 
 from dscheck.language.rules.terms import Field, Quantified, Term, Variable, conjuncts, join_of, subterms
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.rules.bounds import Truth
-from dscheck.traces.rules.columns import Order
-from dscheck.traces.rules.evaluation import Evaluation, TooMuchWork
-from dscheck.traces.rules.ordering import known_before
+from dscheck.traces.rules.evaluating.bounds import Truth
+from dscheck.traces.rules.evaluating.columns import Order
+from dscheck.traces.rules.evaluating.evaluation import Evaluation, TooMuchWork
+from dscheck.traces.rules.evaluating.ordering import known_before
 
 MAX_UNORDERED = 4  # the other events of a tie, beside that of the row
 _MAX_FAILURES = 8  # ties that decide nothing. After the first, only a rejection can still be found.

@@ -10,7 +10,7 @@ from typing import Any
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.durations import UNIT_SPELLINGS
 from dscheck.traces.events.recorded_values import plain
-from dscheck.traces.rules.bounds import Column
+from dscheck.traces.rules.evaluating.bounds import Column
 
 MISSING = 0  # the code of `none`, and of a field that an event lacks
 

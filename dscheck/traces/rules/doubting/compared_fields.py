@@ -14,7 +14,7 @@ from dscheck.language.rules.terms import (
     Value,
     subterms,
 )
-from dscheck.traces.rules.node_aliases import Column
+from dscheck.traces.rules.evaluating.node_aliases import Column
 
 
 class Comparisons:

@@ -9,9 +9,9 @@ neither precedes the other.
 """
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.rules.bounds import Bounds, Truth
-from dscheck.traces.rules.columns import Log, Order, Time
-from dscheck.traces.rules.trees import Blocks
+from dscheck.traces.rules.evaluating.bounds import Bounds, Truth
+from dscheck.traces.rules.evaluating.columns import Log, Order, Time
+from dscheck.traces.rules.evaluating.trees import Blocks
 
 
 def known_before(log: Log, firsts: Numbers, seconds: Numbers) -> Marks:

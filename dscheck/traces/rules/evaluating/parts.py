@@ -10,9 +10,9 @@ from dscheck.language.rules.lowering import FormulaLowering
 from dscheck.language.rules.terms import Closure, Field, Quantified, Scope, Term, Typed, Variable, subterms
 from dscheck.language.syntax.traversal import substituted, walk
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.rules.bounds import Truth
-from dscheck.traces.rules.evaluation import Evaluation
-from dscheck.traces.rules.trees import Bindings, rows_of
+from dscheck.traces.rules.evaluating.bounds import Truth
+from dscheck.traces.rules.evaluating.evaluation import Evaluation
+from dscheck.traces.rules.evaluating.trees import Bindings, rows_of
 
 
 class Members(NamedTuple):

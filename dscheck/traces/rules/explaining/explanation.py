@@ -38,13 +38,13 @@ from dscheck.language.rules.terms import (
     uses,
 )
 from dscheck.traces.events.arrays import Numbers
-from dscheck.traces.rules.bounds import Truth
-from dscheck.traces.rules.columns import Log
-from dscheck.traces.rules.evaluation import Evaluation, TooMuchWork
-from dscheck.traces.rules.nearest_events import nearest_event
-from dscheck.traces.rules.operands import Operands
-from dscheck.traces.rules.parts import Part, extended
-from dscheck.traces.rules.witnesses import Witnesses
+from dscheck.traces.rules.evaluating.bounds import Truth
+from dscheck.traces.rules.evaluating.columns import Log
+from dscheck.traces.rules.evaluating.evaluation import Evaluation, TooMuchWork
+from dscheck.traces.rules.evaluating.parts import Part, extended
+from dscheck.traces.rules.explaining.nearest_events import nearest_event
+from dscheck.traces.rules.explaining.operands import Operands
+from dscheck.traces.rules.explaining.witnesses import Witnesses
 
 _VALUE_OF_CALL = re.compile(r"\w+\([\w., ]*\)  is ")
 _MAX_JOINED = 70  # characters of the values that share a line

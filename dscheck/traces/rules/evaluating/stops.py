@@ -11,9 +11,9 @@ event is neither excused nor at fault.
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.rules.bounds import Bounds, Truth
-from dscheck.traces.rules.columns import Log, Time
-from dscheck.traces.rules.trees import Blocks
+from dscheck.traces.rules.evaluating.bounds import Bounds, Truth
+from dscheck.traces.rules.evaluating.columns import Log, Time
+from dscheck.traces.rules.evaluating.trees import Blocks
 
 
 def cut_short(log: Log, events: Blocks, grace: Bounds, stops: Numbers) -> Truth:

@@ -24,8 +24,8 @@ from dscheck.traces.checks.replayed_times import TimeUse, is_shared, unless_repl
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.logs.go_tests.cache import GoCache
-from dscheck.traces.rules.columns import Log
-from dscheck.traces.rules.evaluation import Evaluation
+from dscheck.traces.rules.evaluating.columns import Log
+from dscheck.traces.rules.evaluating.evaluation import Evaluation
 
 _TIMES = ("ts", "Time")
 _TO_ENDS = ("elapsed", "remaining", "cut_short")

@@ -6,7 +6,7 @@ from typing import Any
 from dscheck.language.rules.terms import TIMESTAMP, Field, Quantified, Term, Variable, conjuncts, join_of
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.rules.columns import Log
+from dscheck.traces.rules.evaluating.columns import Log
 
 
 def grouped(log: Log, terms: Sequence[Term], variable: Variable, positions: Numbers) -> list[dict[str, Any]]:

@@ -27,9 +27,9 @@ from typing import NamedTuple
 
 from dscheck.language.rules.terms import Field
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.rules.bounds import EXACT_DECIMALS, RELATIVE_ERROR, UNBOUNDED, Bounds, Column
-from dscheck.traces.rules.columns import OfField, Order, View
-from dscheck.traces.rules.trees import PAIR_SHIFT, Bindings, Blocks, paired
+from dscheck.traces.rules.evaluating.bounds import EXACT_DECIMALS, RELATIVE_ERROR, UNBOUNDED, Bounds, Column
+from dscheck.traces.rules.evaluating.columns import OfField, Order, View
+from dscheck.traces.rules.evaluating.trees import PAIR_SHIFT, Bindings, Blocks, paired
 
 Expression = Callable[[Bindings, int], Bounds]  # evaluates a term under so many bindings
 # What is aggregated. A block summarises a field of its events, such as `a.size`. Anything else, such as

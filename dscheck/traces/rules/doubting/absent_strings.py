@@ -7,9 +7,9 @@ from dscheck.base.level_names import LEVELS
 from dscheck.base.wording import listed
 from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, subterms
 from dscheck.traces.account import Assumption, AssumptionKind
-from dscheck.traces.rules.columns import Log
-from dscheck.traces.rules.levels import LevelTest, level_test
-from dscheck.traces.rules.values import MISSING, used_codes
+from dscheck.traces.rules.evaluating.columns import Log
+from dscheck.traces.rules.evaluating.levels import LevelTest, level_test
+from dscheck.traces.rules.evaluating.values import MISSING, used_codes
 from dscheck.traces.wording.event_descriptions import shortened
 
 _MAX_VALUES = 8

@@ -7,7 +7,7 @@ from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.logs.syntax.unordered_lines import tied_events
-from dscheck.traces.rules.shared_outputs import OWN_NODE
+from dscheck.traces.rules.evaluating.shared_outputs import OWN_NODE
 
 
 def with_unordered_ties(trace: Trace) -> Trace | None:

@@ -14,7 +14,7 @@ from dscheck.language.rules.terms import (
     subterms,
 )
 from dscheck.traces.finding import Omission
-from dscheck.traces.rules.columns import Log
+from dscheck.traces.rules.evaluating.columns import Log
 
 
 def absent_fields(log: Log, claim: Claim) -> Iterator[Omission]:

@@ -12,8 +12,8 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.syntax.times.time_bases import time_bases_of, time_range
 from dscheck.traces.logs.syntax.times.timestamps import DAY, LOCAL, SECOND, UTC, TimeDefaults, Timestamp, parse_time
-from dscheck.traces.rules.bounds import Column
-from dscheck.traces.rules.values import as_text
+from dscheck.traces.rules.evaluating.bounds import Column
+from dscheck.traces.rules.evaluating.values import as_text
 
 _DAY_ALONE = re.compile(r"\d{4}-\d\d-\d\d", re.ASCII)
 

@@ -32,11 +32,11 @@ from dscheck.language.rules.terms import (
 from dscheck.language.syntax.expressions import NOWHERE
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.logs.go_tests.cache import has_replay_time
-from dscheck.traces.rules.bounds import UNBOUNDED
-from dscheck.traces.rules.columns import Order
-from dscheck.traces.rules.nearest_events import false_conjunct, uncounted_event
-from dscheck.traces.rules.parts import Part, extended
-from dscheck.traces.rules.witnesses import Witnesses, seconds
+from dscheck.traces.rules.evaluating.bounds import UNBOUNDED
+from dscheck.traces.rules.evaluating.columns import Order
+from dscheck.traces.rules.evaluating.parts import Part, extended
+from dscheck.traces.rules.explaining.nearest_events import false_conjunct, uncounted_event
+from dscheck.traces.rules.explaining.witnesses import Witnesses, seconds
 from dscheck.traces.wording.event_descriptions import shortened
 
 _MAX_MEMBERS = 5

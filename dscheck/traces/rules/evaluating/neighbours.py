@@ -26,9 +26,9 @@ All functions take arrays, with an entry for each anchor.
 from typing import NamedTuple
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.rules.columns import Log, Order
-from dscheck.traces.rules.ordering import known_before
-from dscheck.traces.rules.trees import Tree, paired, ranges
+from dscheck.traces.rules.evaluating.columns import Log, Order
+from dscheck.traces.rules.evaluating.ordering import known_before
+from dscheck.traces.rules.evaluating.trees import Tree, paired, ranges
 
 MAX_CANDIDATES = 32  # For a larger window, the general search of `evaluation` is faster.
 

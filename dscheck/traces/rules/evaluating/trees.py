@@ -6,8 +6,8 @@ from typing import Any, NamedTuple
 
 from dscheck.language.rules.terms import Field, Variable
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.rules.bounds import Bounds, Column, exactly
-from dscheck.traces.rules.columns import Key, Log
+from dscheck.traces.rules.evaluating.bounds import Bounds, Column, exactly
+from dscheck.traces.rules.evaluating.columns import Key, Log
 
 FANOUT = 4
 PAIR_SHIFT = 32  # Codes, positions and rows fit in this many bits.

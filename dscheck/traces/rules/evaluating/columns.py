@@ -21,19 +21,19 @@ from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults
 from dscheck.traces.logs.templates.field_paths import at_path, paths_in
 from dscheck.traces.logs.templates.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
-from dscheck.traces.rules.bounds import Column
-from dscheck.traces.rules.dates import DateReader, Dates
-from dscheck.traces.rules.levels import (
+from dscheck.traces.rules.evaluating.bounds import Column
+from dscheck.traces.rules.evaluating.dates import DateReader, Dates
+from dscheck.traces.rules.evaluating.levels import (
     KEYS_OF_LOGGERS,
     UNIX_TIME,
     LevelTest,
     Scale,
     possible_scales,
 )
-from dscheck.traces.rules.node_aliases import NODE, Aliases, UnclearValue, aliases_of, unclear_values
-from dscheck.traces.rules.node_numbers import numbers_of
-from dscheck.traces.rules.shared_outputs import OWN_NODE
-from dscheck.traces.rules.values import DOTTED_ID, Ranks, Values, as_text, containing, dotted_ids, used_codes
+from dscheck.traces.rules.evaluating.node_aliases import NODE, Aliases, UnclearValue, aliases_of, unclear_values
+from dscheck.traces.rules.evaluating.node_numbers import numbers_of
+from dscheck.traces.rules.evaluating.shared_outputs import OWN_NODE
+from dscheck.traces.rules.evaluating.values import DOTTED_ID, Ranks, Values, as_text, containing, dotted_ids, used_codes
 
 _RECORDS = ("other", "arguments", "variables")  # the attributes of an event that hold fields, by precedence
 

@@ -31,10 +31,10 @@ from dscheck.traces.logs.templates.unclear_phrases import (
     read_captures,
     with_plain_spaces,
 )
-from dscheck.traces.rules.columns import Log
-from dscheck.traces.rules.compared_fields import Comparisons
-from dscheck.traces.rules.node_aliases import Column
-from dscheck.traces.rules.values import Values, as_text
+from dscheck.traces.rules.doubting.compared_fields import Comparisons
+from dscheck.traces.rules.evaluating.columns import Log
+from dscheck.traces.rules.evaluating.node_aliases import Column
+from dscheck.traces.rules.evaluating.values import Values, as_text
 
 _CLOSERS = f"{MARKS}{QUOTES})]}}"
 

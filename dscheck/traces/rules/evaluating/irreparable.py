@@ -34,9 +34,9 @@ from dscheck.language.rules.terms import (
     negation,
 )
 from dscheck.traces.events.arrays import np
-from dscheck.traces.rules.columns import Log
-from dscheck.traces.rules.levels import level_test
-from dscheck.traces.rules.node_aliases import NODE
+from dscheck.traces.rules.evaluating.columns import Log
+from dscheck.traces.rules.evaluating.levels import level_test
+from dscheck.traces.rules.evaluating.node_aliases import NODE
 
 Range = tuple[Term | None, Term | None]  # the lower and the upper bound of a number, where there is one
 _ANY: Range = (None, None)

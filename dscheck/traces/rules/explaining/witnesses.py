@@ -3,9 +3,9 @@
 from dscheck.language.rules.terms import ALL_EVENTS, TIMESTAMP, Variable
 from dscheck.traces.finding import Witness
 from dscheck.traces.logs.go_tests.cache import has_replay_time
-from dscheck.traces.rules.columns import Time
-from dscheck.traces.rules.evaluation import Evaluation
-from dscheck.traces.rules.values import MISSING
+from dscheck.traces.rules.evaluating.columns import Time
+from dscheck.traces.rules.evaluating.evaluation import Evaluation
+from dscheck.traces.rules.evaluating.values import MISSING
 from dscheck.traces.wording.event_descriptions import shortened
 
 

@@ -10,14 +10,14 @@ from dscheck.traces.causality.known_order import or_total_order
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.logs.syntax.times.time_bases import scale_name
 from dscheck.traces.logs.syntax.times.timestamps import parse_time
-from dscheck.traces.rules.bounds import exactly
-from dscheck.traces.rules.columns import Containing, Log, OfField, View
-from dscheck.traces.rules.evaluation import Evaluation
-from dscheck.traces.rules.levels import level_test
-from dscheck.traces.rules.parts import extended, members_of
-from dscheck.traces.rules.stops import hang_or_stop
-from dscheck.traces.rules.trees import Bindings
-from dscheck.traces.rules.values import MISSING
+from dscheck.traces.rules.evaluating.bounds import exactly
+from dscheck.traces.rules.evaluating.columns import Containing, Log, OfField, View
+from dscheck.traces.rules.evaluating.evaluation import Evaluation
+from dscheck.traces.rules.evaluating.levels import level_test
+from dscheck.traces.rules.evaluating.parts import extended, members_of
+from dscheck.traces.rules.evaluating.stops import hang_or_stop
+from dscheck.traces.rules.evaluating.trees import Bindings
+from dscheck.traces.rules.evaluating.values import MISSING
 from dscheck.traces.wording.event_descriptions import shortened
 
 _A_DATE = "a date such as 2025-04-02 08:00:00"

@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dscheck.language.rules.terms import ALL_EVENTS, Field, Operation, Term, Value
-from dscheck.traces.rules.node_numbers import may_respell, numbers_of, possible_meanings
+from dscheck.traces.rules.evaluating.node_numbers import may_respell, numbers_of, possible_meanings
 
 NODE = "node"
 Column = tuple[str, str]  # the name of an event, and one of its fields

@@ -17,7 +17,7 @@ from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks.other_readings import OtherReading, unless_readings_differ
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
-from dscheck.traces.rules.node_aliases import Aliases, UnclearValue
+from dscheck.traces.rules.evaluating.node_aliases import Aliases, UnclearValue
 
 _KIND = "node names"
 _MAX_READINGS = 32

@@ -33,15 +33,25 @@ from dscheck.language.rules.terms import (
     subterms,
 )
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.rules.aggregates import Aggregate, Count, Distinct, Element, Exists, Maximum, Members, Minimum, Sum
-from dscheck.traces.rules.bounds import UNBOUNDED, Bounds, Column, Truth, exactly
-from dscheck.traces.rules.columns import Containing, Log, OfField, Order, Ranked, Time, View
-from dscheck.traces.rules.levels import level_test
-from dscheck.traces.rules.neighbours import Candidates, Neighbourhood
-from dscheck.traces.rules.ordering import happened_before, time_since, unordered
-from dscheck.traces.rules.stops import cut_short
-from dscheck.traces.rules.trees import Bindings, Blocks, Tree, paired, rows_of
-from dscheck.traces.rules.values import MISSING, Ranks, used_codes
+from dscheck.traces.rules.evaluating.aggregates import (
+    Aggregate,
+    Count,
+    Distinct,
+    Element,
+    Exists,
+    Maximum,
+    Members,
+    Minimum,
+    Sum,
+)
+from dscheck.traces.rules.evaluating.bounds import UNBOUNDED, Bounds, Column, Truth, exactly
+from dscheck.traces.rules.evaluating.columns import Containing, Log, OfField, Order, Ranked, Time, View
+from dscheck.traces.rules.evaluating.levels import level_test
+from dscheck.traces.rules.evaluating.neighbours import Candidates, Neighbourhood
+from dscheck.traces.rules.evaluating.ordering import happened_before, time_since, unordered
+from dscheck.traces.rules.evaluating.stops import cut_short
+from dscheck.traces.rules.evaluating.trees import Bindings, Blocks, Tree, paired, rows_of
+from dscheck.traces.rules.evaluating.values import MISSING, Ranks, used_codes
 
 BASE_WORK = 30_000_000  # blocks that the quantifiers of a claim may examine
 WORK_PER_EVENT = 400

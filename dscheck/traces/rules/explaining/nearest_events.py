@@ -25,7 +25,7 @@ from dscheck.language.rules.terms import (
     uses,
 )
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.rules.parts import Part, extended
+from dscheck.traces.rules.evaluating.parts import Part, extended
 
 _MAX_TESTED = 2000  # events for which the conjuncts with quantifiers are evaluated
 _MAX_DISTANCE = 50  # in events, of one with another key. Further away, it merely belongs to an old round.

@@ -1,0 +1,5 @@
+"""Says why a claim fails or may fail, after its value is known.
+
+`explanation` follows the rule's syntax to the failing part. `operands` states the values there, `nearest_events` finds
+the event that almost fits, and `witnesses` collects the lines to quote. `offenders` lists all violating events.
+"""
