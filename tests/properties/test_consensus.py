@@ -6,7 +6,7 @@ from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
 from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.model_checking.engines.strategy import explore_system
-from dscheck.model_checking.model.lowering import persistent_messages
+from dscheck.model_checking.model.lowering.network import persistent_messages
 from dscheck.traces.finding import TraceOutcome
 from tests.support.oracles.explicit_encodings import (
     BYZANTINE,

@@ -27,8 +27,8 @@ from dscheck.model_checking.model.effects import Effect, Effects, Write
 from dscheck.model_checking.model.expressions import Literal as Constant
 from dscheck.model_checking.model.expressions import tuple_of
 from dscheck.model_checking.model.layout import State, layout_of
-from dscheck.model_checking.model.lowering.calls import paused_name
-from dscheck.model_checking.model.lowering.starts import noted_start
+from dscheck.model_checking.model.lowering.bodies.starts import noted_start
+from dscheck.model_checking.model.lowering.values.calls import paused_name
 from dscheck.model_checking.model.system import QUEUE_POSITION, System
 from dscheck.model_checking.search.stepper import Formulas
 from dscheck.model_checking.semantics.evaluate import StepFailed

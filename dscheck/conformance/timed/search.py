@@ -48,7 +48,7 @@ from dscheck.conformance.timed.writers import writers_of
 from dscheck.model_checking.engines.recordable_steps import Actor
 from dscheck.model_checking.model.analysis.traversal import effects_in
 from dscheck.model_checking.model.layout import State, layout_of
-from dscheck.model_checking.model.lowering.starts import noted_start
+from dscheck.model_checking.model.lowering.bodies.starts import noted_start
 from dscheck.model_checking.model.system import System
 from dscheck.model_checking.semantics.step import Transition
 from dscheck.model_checking.semantics.zones import Rows, limited

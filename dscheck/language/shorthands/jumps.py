@@ -16,7 +16,7 @@ as on the right:
 The user is warned of a branch that never runs, but a quantifier has no branches. So each branch of a search gets a
 *probe*, an `if` without effect that stands for it: `if exists q in Node: ENTERS or BREAKS: pass`. ENTERS says that the
 iteration takes the branch, and BREAKS that it reaches `break`, so the probe evaluates nothing that the search does not.
-`model.lowering.search_coverage` later makes its condition true only if the branch runs.
+`model.lowering.bodies.search_coverage` later makes its condition true only if the branch runs.
 
 Only the probes copy nodes of the spec. Each new node has the span of the text that it stands for.
 """

@@ -17,7 +17,7 @@ from dscheck.model_checking.model.effects import Choose, Effect, Effects, LetIn,
 from dscheck.model_checking.model.expressions import Expression, Literal, tuple_of
 from dscheck.model_checking.model.known_parameters import with_known
 from dscheck.model_checking.model.layout import State, layout_of
-from dscheck.model_checking.model.lowering.starts import noted_start
+from dscheck.model_checking.model.lowering.bodies.starts import noted_start
 from dscheck.model_checking.model.system import Rule, System, Variable
 from dscheck.model_checking.search.stepper import Edge, Formulas
 from dscheck.model_checking.semantics.step import Binding, EvaluatedNote, Transition

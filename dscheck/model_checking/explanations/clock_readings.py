@@ -14,7 +14,7 @@ from dscheck.model_checking.model.analysis.traversal import free_names, parts_of
 from dscheck.model_checking.model.domains import Domain, Map, Message, Optional, Record, Tuple, Value, element_of
 from dscheck.model_checking.model.expressions import Bound, Expression
 from dscheck.model_checking.model.layout import State, layout_of
-from dscheck.model_checking.model.lowering.deadlines import timer_kind
+from dscheck.model_checking.model.lowering.encodings.deadlines import timer_kind
 from dscheck.model_checking.model.physical_time import KNOWN_IN, PRESENT, TIME, holds_times, reading_variable
 from dscheck.model_checking.model.system import System
 from dscheck.model_checking.model.values import show

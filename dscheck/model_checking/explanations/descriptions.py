@@ -16,7 +16,7 @@ from dscheck.model_checking.model.domains import Domain, Value
 from dscheck.model_checking.model.effects import EVENT
 from dscheck.model_checking.model.expressions import Expression
 from dscheck.model_checking.model.layout import Layout, State, layout_of
-from dscheck.model_checking.model.lowering.sending import channel_name
+from dscheck.model_checking.model.lowering.network.sending import channel_name
 from dscheck.model_checking.model.real_time import Operation, ZoneChange
 from dscheck.model_checking.model.system import Rule, System, Variable
 from dscheck.model_checking.model.values import as_json, message_fields, show, show_message

@@ -11,8 +11,8 @@ from dscheck.model_checking.model.analysis.rewriting import map_effects
 from dscheck.model_checking.model.domains import Value
 from dscheck.model_checking.model.effects import Choose, Effect, Effects, LetIn
 from dscheck.model_checking.model.expressions import Failure, tuple_of
-from dscheck.model_checking.model.lowering.embedding import list_of
-from dscheck.model_checking.model.lowering.linearizability import HISTORY_EVENT
+from dscheck.model_checking.model.lowering.bodies.linearizability import HISTORY_EVENT
+from dscheck.model_checking.model.lowering.formulas.embedding import list_of
 from dscheck.model_checking.model.system import Monitor, System
 from dscheck.model_checking.model.values import show
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of

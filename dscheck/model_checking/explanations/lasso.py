@@ -13,7 +13,7 @@ from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.domains import Clock, Message, Stamp
 from dscheck.model_checking.model.expressions import Expression, Read
 from dscheck.model_checking.model.layout import State, layout_of
-from dscheck.model_checking.model.lowering.timers import ODD_EPOCH
+from dscheck.model_checking.model.lowering.steps.timers import ODD_EPOCH
 from dscheck.model_checking.model.physical_time import LIVENESS_FLAG
 from dscheck.model_checking.model.system import Instance, Property, Rule, System
 from dscheck.model_checking.model.values import show, show_message

@@ -9,7 +9,7 @@ from dscheck.model_checking.explanations.descriptions import Describer, failure_
 from dscheck.model_checking.model.domains import contains
 from dscheck.model_checking.model.layout import State, layout_of
 from dscheck.model_checking.model.lowering.context import TRUE
-from dscheck.model_checking.model.lowering.embedding import is_array
+from dscheck.model_checking.model.lowering.formulas.embedding import is_array
 from dscheck.model_checking.model.range_checks import format_domain
 from dscheck.model_checking.model.system import Refinement, System
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of

@@ -7,7 +7,7 @@ Integer ranges are not static types. A check may change the `N` in `0..N`, so th
 and inserts a run-time check only where one does not fit.
 
 Real time is a value in the state. The *zone* is an ordinary variable, which holds a difference-bound matrix: bounds
-such as `x - y <= 5` between points in time. `lowering.real_time` extends the lowered rules to update it, with the
+such as `x - y <= 5` between points in time. `lowering.timed.real_time` extends the lowered rules to update it, with the
 operators of `semantics.zones`. A process that reads a physical clock gets no number, but a reference to one of those
 points; see `physical_time`. Comparing two readings, as in `now < expiry`, splits the state: one successor adds that
 bound to its zone, and the other adds the opposite. A reading of a monotonic clock is stored as the real time at which

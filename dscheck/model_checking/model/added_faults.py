@@ -11,8 +11,8 @@ from dscheck.base.fault_kinds import NETWORK_FAULTS, PROCESS_FAULTS, FaultKind
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.language.checked import CheckedSpec
-from dscheck.model_checking.model.lowering.calls import links
 from dscheck.model_checking.model.lowering.context import Lowering
+from dscheck.model_checking.model.lowering.values.calls import links
 from dscheck.model_checking.model.settings import Configuration, declared_settings
 
 _Limit = tuple[float, str]  # How often a fault can occur at most, and why.

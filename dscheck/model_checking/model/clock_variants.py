@@ -19,9 +19,9 @@ from dscheck.model_checking.model.lowering.context import (
     implication,
     negation,
 )
-from dscheck.model_checking.model.lowering.deadlines import number
-from dscheck.model_checking.model.lowering.failure_conditions import item_at, length, true_or_failing
+from dscheck.model_checking.model.lowering.encodings.deadlines import number
 from dscheck.model_checking.model.lowering.fairness import ARRIVAL, takes_message_with_times, without_times
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import item_at, length, true_or_failing
 from dscheck.model_checking.model.lowering.scope import internal
 from dscheck.model_checking.model.physical_time import EMPTY_CLOCK_ZONE, HORIZON, KEEPS_SUMS, PRESENT, PULSE_KEY
 from dscheck.model_checking.model.real_time import NATURAL, ZONE, Operation, change_domain

@@ -15,23 +15,43 @@ from dscheck.model_checking.model.constants import NotConstantError
 from dscheck.model_checking.model.domains import Int
 from dscheck.model_checking.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model_checking.model.expressions import Bound, Expression, Literal
-from dscheck.model_checking.model.lowering.assumptions import assumptions_of, stuck
-from dscheck.model_checking.model.lowering.budgets import budget_variables
-from dscheck.model_checking.model.lowering.byzantine import (
+from dscheck.model_checking.model.lowering.bodies.functions import lower_function_body
+from dscheck.model_checking.model.lowering.bodies.locals import blank_of
+from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction
+from dscheck.model_checking.model.lowering.encodings.byzantine import (
     choose_byzantine,
     honesty_variables,
     remaining_total_budget,
     signature_variables,
     validate_byzantine_faults,
 )
-from dscheck.model_checking.model.lowering.changes import with_retries
-from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction
-from dscheck.model_checking.model.lowering.deliveries import delivery_steps, tally_only_deliveries, tally_steps
-from dscheck.model_checking.model.lowering.enabled import enabled_definitions
+from dscheck.model_checking.model.lowering.encodings.happens_before import (
+    comparisons,
+    initial_knowledge,
+    knowledge_variables,
+)
 from dscheck.model_checking.model.lowering.event_tracking import tracking_of
-from dscheck.model_checking.model.lowering.expressions import lower_expression
 from dscheck.model_checking.model.lowering.fairness import with_obligations
-from dscheck.model_checking.model.lowering.faults import (
+from dscheck.model_checking.model.lowering.network.budgets import budget_variables
+from dscheck.model_checking.model.lowering.network.persistent_messages import (
+    all_mailboxes,
+    all_tallies,
+    validate_persistent_messages,
+)
+from dscheck.model_checking.model.lowering.network.sending import channel, channel_domain, channel_name, channels
+from dscheck.model_checking.model.lowering.properties.properties import (
+    comparisons_of,
+    counters_of,
+    properties_of,
+    with_initial_counts,
+)
+from dscheck.model_checking.model.lowering.properties.quiescence import quiet, refuse_inexact_guards, silence
+from dscheck.model_checking.model.lowering.properties.refinement import check_initial_state, initial_flags
+from dscheck.model_checking.model.lowering.scope import LoweringScope
+from dscheck.model_checking.model.lowering.steps.assumptions import assumptions_of, stuck
+from dscheck.model_checking.model.lowering.steps.changes import with_retries
+from dscheck.model_checking.model.lowering.steps.deliveries import delivery_steps, tally_only_deliveries, tally_steps
+from dscheck.model_checking.model.lowering.steps.faults import (
     crash_rules,
     fault_variables,
     initialise,
@@ -40,34 +60,18 @@ from dscheck.model_checking.model.lowering.faults import (
     start_effects,
     validate_connection_resets,
 )
-from dscheck.model_checking.model.lowering.functions import lower_function_body
-from dscheck.model_checking.model.lowering.happens_before import comparisons, initial_knowledge, knowledge_variables
-from dscheck.model_checking.model.lowering.locals import blank_of
-from dscheck.model_checking.model.lowering.pauses import pause_variables, unless_paused, with_pauses
-from dscheck.model_checking.model.lowering.persistent_messages import (
-    all_mailboxes,
-    all_tallies,
-    validate_persistent_messages,
-)
-from dscheck.model_checking.model.lowering.properties import (
-    comparisons_of,
-    counters_of,
-    properties_of,
-    with_initial_counts,
-)
-from dscheck.model_checking.model.lowering.quiescence import quiet, refuse_inexact_guards, silence
-from dscheck.model_checking.model.lowering.refinement import check_initial_state, initial_flags
-from dscheck.model_checking.model.lowering.rounding import rounding_assumptions
-from dscheck.model_checking.model.lowering.rules import ProcessStep, action_step, own_scope, timeout_step
-from dscheck.model_checking.model.lowering.scope import LoweringScope
-from dscheck.model_checking.model.lowering.sending import channel, channel_domain, channel_name, channels
-from dscheck.model_checking.model.lowering.timed_settings import (
+from dscheck.model_checking.model.lowering.steps.pauses import pause_variables, unless_paused, with_pauses
+from dscheck.model_checking.model.lowering.steps.rules import ProcessStep, action_step, own_scope, timeout_step
+from dscheck.model_checking.model.lowering.steps.timers import epoch_name
+from dscheck.model_checking.model.lowering.timed.timed_settings import (
     deadlines_of,
     ignored_expiries,
     refuse_instant_cycles,
     validate_real_time,
 )
-from dscheck.model_checking.model.lowering.timers import epoch_name
+from dscheck.model_checking.model.lowering.values.enabled import enabled_definitions
+from dscheck.model_checking.model.lowering.values.expressions import lower_expression
+from dscheck.model_checking.model.lowering.values.rounding import rounding_assumptions
 from dscheck.model_checking.model.physical_time import TIME, reading_variable
 from dscheck.model_checking.model.quorum_handlers import quorum_handlers
 from dscheck.model_checking.model.range_checks import fit
@@ -120,11 +124,11 @@ def lower(
     lowering.message_domains.clear()  # Tracked events add fields to messages.
     lowering.counters = counters_of(lowering)
     if any(quorum_handlers(checked)):
-        from dscheck.model_checking.model.lowering.tallies import validate_quorums
+        from dscheck.model_checking.model.lowering.steps.tallies import validate_quorums
 
         validate_quorums(lowering)
     if configuration.durations.offsets:
-        from dscheck.model_checking.model.lowering.physical_clocks import validate_physical_clocks
+        from dscheck.model_checking.model.lowering.timed.physical_clocks import validate_physical_clocks
 
         validate_physical_clocks(lowering)
     validate_persistent_messages(lowering)
@@ -154,7 +158,7 @@ def lower(
     rules = with_pauses(lowering, rules)
     timing = has_come = None
     if deadlines:
-        from dscheck.model_checking.model.lowering.real_time import RealTime
+        from dscheck.model_checking.model.lowering.timed.real_time import RealTime
 
         refuse_instant_cycles(lowering, rules)
         real_time = RealTime(lowering, deadlines, rules, hooks)
@@ -203,14 +207,14 @@ def lower(
         signatures=frozenset(variable.name for variable in signature_variables(lowering)),
     )
     if deadlines and configuration.durations.offsets:
-        from dscheck.model_checking.model.lowering.physical_clocks import with_physical_clocks
+        from dscheck.model_checking.model.lowering.timed.physical_clocks import with_physical_clocks
 
         system = with_physical_clocks(lowering, deadlines, system)
     return with_initial_counts(system)
 
 
 def _lower_referenced(lowering: Lowering, item: syntax.Refines | syntax.Linearizable) -> System:
-    from dscheck.model_checking.model.lowering.embedding import match_process_sets
+    from dscheck.model_checking.model.lowering.formulas.embedding import match_process_sets
 
     spec = lowering.checked.referenced[item.name.name]
     try:
@@ -231,12 +235,12 @@ def _steps(lowering: Lowering, info: ProcessInfo) -> list[ProcessStep]:
         if handler.threshold is None:
             steps.extend(delivery_steps(lowering, info, handler))
         elif lowering.is_persistent(handler.message.name):
-            from dscheck.model_checking.model.lowering.quorums import quorum_steps
+            from dscheck.model_checking.model.lowering.steps.quorums import quorum_steps
 
             steps.extend(quorum_steps(lowering, info, handler))
     steps.extend(tally_steps(lowering, info, searched=True))
     if any(all_tallies(lowering)):
-        from dscheck.model_checking.model.lowering.tallies import tallied_steps
+        from dscheck.model_checking.model.lowering.steps.tallies import tallied_steps
 
         steps.extend(tallied_steps(lowering, info))
     return steps + [timeout_step(lowering, info, timeout) for timeout in info.timeouts]
@@ -281,7 +285,7 @@ def _variables(lowering: Lowering) -> list[Variable]:
     variables.extend(knowledge_variables(lowering))
     variables.extend(initial_flags(lowering))
     if lowering.linearizable:
-        from dscheck.model_checking.model.lowering.linearizability import MonitorBuilder
+        from dscheck.model_checking.model.lowering.bodies.linearizability import MonitorBuilder
 
         variables.extend(MonitorBuilder(lowering, lowering.linearizable).variables())
     return [*variables, *lowering.expired.values()]
@@ -306,7 +310,7 @@ def _initial_values(lowering: Lowering) -> Effects:
         effects.append(ForEach("self", lowering.all_ids(name), _initial_process(lowering, info)))
     effects.extend(initial_knowledge(lowering))
     if lowering.linearizable:
-        from dscheck.model_checking.model.lowering.linearizability import MonitorBuilder
+        from dscheck.model_checking.model.lowering.bodies.linearizability import MonitorBuilder
 
         effects.extend(MonitorBuilder(lowering, lowering.linearizable).initial())
     return tuple(effects)

@@ -50,9 +50,9 @@ START = Read("start·", (), TIME)  # What an initial `0` stands for.
 NUMBERS = Read("numbers of times·", (), Map(TIME, INTEGER))  # Only the renumbering at the end of a step fills it.
 TEMPORARY = "temporary "  # The prefix of the variables that hold what depends on a comparison, within one step.
 CHECKING = "of a property "  # The prefix of the choices that a step makes only to evaluate `step` and `final`.
-LIVENESS_FLAG = "liveness flag "  # The prefix of the variables of `lowering/liveness_flags.py`.
-STUCK = Read("stuck·", (), Bool())  # Marks a deadlock that depends on times; see `lowering/timed_properties.py`.
-KEEPS_SUMS = "keeps sums·"  # The definition of a Boolean; see `lowering/monotonic_clocks.py`.
+LIVENESS_FLAG = "liveness flag "  # The prefix of the variables of `lowering/timed/liveness_flags.py`.
+STUCK = Read("stuck·", (), Bool())  # Marks a deadlock that depends on times; see `lowering/timed/timed_properties.py`.
+KEEPS_SUMS = "keeps sums·"  # The definition of a Boolean; see `lowering/timed/monotonic_clocks.py`.
 HORIZON = "horizon·"  # The definition of the greatest difference of two times, in ticks, that zones keep exactly.
 
 

@@ -300,7 +300,7 @@ class EffectTest:
     """A copy of the formula by which a retransmission or a redelivery decides whether it has an effect.
 
     It matters only where the guard is true. That is the step's own guard, without constraints and pauses, as in
-    `quiet`. See `lowering.changes`.
+    `quiet`. See `lowering.steps.changes`.
     """
 
     parameters: tuple[Parameter, ...]
@@ -373,7 +373,7 @@ class Refinement:
 
 @record
 class Monitor:
-    """The variables of a linearizability monitor; see `lowering.linearizability`."""
+    """The variables of a linearizability monitor; see `lowering.bodies.linearizability`."""
 
     pending: Read
     candidates: Read
@@ -381,7 +381,7 @@ class Monitor:
 
 @record
 class TimeLimit:
-    """The instances of `P ~> Q within D`. The search reads only its observer; see `lowering.within`."""
+    """The instances of `P ~> Q within D`. The search reads only its observer; see `lowering.properties.within`."""
 
     instances: tuple[Instance, ...]
 

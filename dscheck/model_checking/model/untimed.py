@@ -15,8 +15,8 @@ from dscheck.model_checking.model.durations import refuse_physical_clocks
 from dscheck.model_checking.model.effects import Effect, Effects, Write
 from dscheck.model_checking.model.lower import lower
 from dscheck.model_checking.model.lowering.context import Lowering, conjunction, disjunction, negation
-from dscheck.model_checking.model.lowering.failure_conditions import true_or_failing
-from dscheck.model_checking.model.lowering.real_time import also_when_expired, for_entry
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import true_or_failing
+from dscheck.model_checking.model.lowering.timed.real_time import also_when_expired, for_entry
 from dscheck.model_checking.model.quorum_handlers import refuse_tallies
 from dscheck.model_checking.model.settings import Configuration
 from dscheck.model_checking.model.system import Rule, System, Variable

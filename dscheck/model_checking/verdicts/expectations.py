@@ -18,7 +18,7 @@ from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.model_checking.model.constraints import CONSTRAINT
-from dscheck.model_checking.model.lowering.assumptions import DELAYS, released_name
+from dscheck.model_checking.model.lowering.steps.assumptions import DELAYS, released_name
 from dscheck.model_checking.model.plans import Plan
 from dscheck.model_checking.model.selected_properties import DEADLOCK
 from dscheck.model_checking.model.system import Assumption, System

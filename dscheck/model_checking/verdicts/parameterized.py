@@ -27,8 +27,8 @@ from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.model.always_invariants import with_always_as_invariants
 from dscheck.model_checking.model.constants import evaluate_constant
 from dscheck.model_checking.model.lower import lower
-from dscheck.model_checking.model.lowering.assumptions import assumed
 from dscheck.model_checking.model.lowering.context import Lowering
+from dscheck.model_checking.model.lowering.steps.assumptions import assumed
 from dscheck.model_checking.model.overrides import Override, command_line_overrides
 from dscheck.model_checking.model.plans import Plan
 from dscheck.model_checking.model.settings import Configuration, configure

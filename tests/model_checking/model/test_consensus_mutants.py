@@ -7,15 +7,9 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.model_checking.model.lowering import (
-    byzantine,
-    changes,
-    deliveries,
-    faults,
-    persistent_messages,
-    quorums,
-    sending,
-)
+from dscheck.model_checking.model.lowering.encodings import byzantine
+from dscheck.model_checking.model.lowering.network import persistent_messages, sending
+from dscheck.model_checking.model.lowering.steps import changes, deliveries, faults, quorums
 from tests.support.oracles import explicit_encodings
 
 pytestmark = pytest.mark.slow

@@ -6,7 +6,7 @@ from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.model.lowering.context import Lowering
-from dscheck.model_checking.model.lowering.persistent_messages import runs_once
+from dscheck.model_checking.model.lowering.network.persistent_messages import runs_once
 from dscheck.model_checking.model.plans import plans_of
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
 from dscheck.model_checking.semantics.step import initial_states, transitions

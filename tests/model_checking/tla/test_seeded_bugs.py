@@ -19,25 +19,25 @@ LOWERING = Path(dscheck.__file__).parent / "model_checking/model/lowering"
 # The module, its correct text, the wrong text, and a check on which the bug shows.
 BUGS = {
     "a Lamport clock does not catch up": (
-        "rules",
+        "steps/rules",
         'Apply("max", (now, received)',
         'Apply("min", (now, received)',
         "specs/lamport_mutex:twice",
     ),
     "a timer does not wait for another": (
-        "rules",
+        "steps/rules",
         'timer.after.name == "silence"',
         "True",
         "tests/cases/semantics/timer_after_timer:all",
     ),
     "timeouts are always early": (
-        "rules",
+        "steps/rules",
         "lowering.configuration.early or timer.after is None",
         "True",
         "tests/cases/consensus/sent_twice:counted",
     ),
     "a quorum needs one more sender": (
-        "quorums",
+        "steps/quorums",
         'Apply(">=", (number,',
         'Apply(">", (number,',
         "specs/tendermint:three",
@@ -55,25 +55,25 @@ BUGS = {
         "tests/cases/liveness/comes_for_good:weakly",
     ),
     "a torn step never loses its writes": (
-        "faults",
+        "steps/faults",
         'kinds[name] != "durable"',
         "True",
         "tests/cases/semantics/torn_durable:torn",
     ),
     "a duplicate in a queue is a loss": (
-        "faults",
+        "steps/faults",
         '(where, at)) if kind == "loss"',
         "(where, at)) if True",
         "tests/cases/semantics/duplicate_in_a_queue:all",
     ),
     "lists are joined in reverse": (
-        "expressions",
+        "values/expressions",
         '"concatenate", (left, right)',
         '"concatenate", (right, left)',
         "specs/stack_object:small",
     ),
     "the total budget is one too small": (
-        "byzantine",
+        "encodings/byzantine",
         'Apply(">=", (remaining_total',
         'Apply(">", (remaining_total',
         "specs/byzantine_generals:three",

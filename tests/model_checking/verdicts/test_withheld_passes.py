@@ -9,8 +9,8 @@ from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.language.syntax import ExpectHolds, ExpectViolates, Identifier
 from dscheck.model_checking.model.constraints import CONSTRAINT
-from dscheck.model_checking.model.lowering.assumptions import released_name
 from dscheck.model_checking.model.lowering.context import TRUE
+from dscheck.model_checking.model.lowering.steps.assumptions import released_name
 from dscheck.model_checking.model.system import Assumption
 from dscheck.model_checking.search.exploration import Exploration, Loop, Violation
 from dscheck.model_checking.semantics.replay import Schedule

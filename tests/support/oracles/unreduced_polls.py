@@ -13,7 +13,7 @@ from dscheck.base.options import NativeOptions
 from dscheck.model_checking.engines.reductions import progress_proofs
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.explanations.lasso import explain_lasso
-from dscheck.model_checking.model.lowering import liveness
+from dscheck.model_checking.model.lowering.properties import liveness
 from dscheck.model_checking.semantics.replay import replay
 from dscheck.results.verdict import Outcome
 from tests.support.generators.ballot_polls import random_poll

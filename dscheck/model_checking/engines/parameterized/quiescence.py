@@ -9,7 +9,7 @@ from dscheck.model_checking.engines.parameterized.expressions import Environment
 from dscheck.model_checking.engines.parameterized.logic import and_, not_, or_
 from dscheck.model_checking.engines.parameterized.network import in_flight
 from dscheck.model_checking.engines.parameterized.values import Value
-from dscheck.model_checking.model.lowering.changes import may_retransmit
+from dscheck.model_checking.model.lowering.steps.changes import may_retransmit
 
 Guard = Callable[[ExpressionTranslator, syntax.Action | syntax.Handler, Environment], str]
 
@@ -100,7 +100,7 @@ def _certainly_enabled(translator: ExpressionTranslator, step: syntax.Action | s
 def _certainly_disturbs(
     translator: ExpressionTranslator, step: syntax.Action | syntax.Handler, env: Environment
 ) -> str:
-    """State that an action is enabled and is no futile retry, as `lowering.changes` defines it."""
+    """State that an action is enabled and is no futile retry, as `lowering.steps.changes` defines it."""
     assert isinstance(step, syntax.Action)
     is_enabled = _certainly_enabled(translator, step, env)
     if not may_retransmit(translator.vocabulary.lowering, step):

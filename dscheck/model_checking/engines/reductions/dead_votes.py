@@ -25,8 +25,8 @@ from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.analysis.rewriting import rewritten
 from dscheck.model_checking.model.analysis.traversal import parts_of
 from dscheck.model_checking.model.expressions import Expression, Quantified, Read
-from dscheck.model_checking.model.lowering.changes import addition_tested_by
 from dscheck.model_checking.model.lowering.context import BOOL, conjunction, disjunction, negation
+from dscheck.model_checking.model.lowering.steps.changes import addition_tested_by
 from dscheck.model_checking.model.system import EffectTest, Property, System
 
 

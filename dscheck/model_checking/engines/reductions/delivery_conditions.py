@@ -32,7 +32,7 @@ from dscheck.model_checking.model.effects import Effects, ForEach, If, LetIn
 from dscheck.model_checking.model.expressions import Apply, Bound, Conditional, Connective, Expression, Read
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE
-from dscheck.model_checking.model.lowering.failure_conditions import let, true_or_failing
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import let, true_or_failing
 from dscheck.model_checking.model.system import Rule, System, Variable
 
 MAX_TESTS = 10

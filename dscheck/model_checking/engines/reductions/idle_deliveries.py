@@ -43,10 +43,10 @@ from dscheck.model_checking.model.expressions import (
     Narrow,
     Read,
 )
-from dscheck.model_checking.model.lowering.byzantine import payload
 from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, negation
-from dscheck.model_checking.model.lowering.deliveries import acceptance
-from dscheck.model_checking.model.lowering.failure_conditions import failure_condition
+from dscheck.model_checking.model.lowering.encodings.byzantine import payload
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import failure_condition
+from dscheck.model_checking.model.lowering.steps.deliveries import acceptance
 from dscheck.model_checking.model.system import Rule, System, Variable
 from dscheck.model_checking.search.exploration import Coverage
 

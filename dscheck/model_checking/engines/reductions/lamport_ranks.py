@@ -34,8 +34,8 @@ from dscheck.model_checking.model.effects import Choose, Effects, ForEach, If, L
 from dscheck.model_checking.model.expressions import Apply, Bound, Collected, Expression, Failure, Literal, Read
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.model.lowering.context import BOOL, conjunction
-from dscheck.model_checking.model.lowering.deliveries import is_kind
 from dscheck.model_checking.model.lowering.fairness import ARRIVAL, message_identity
+from dscheck.model_checking.model.lowering.steps.deliveries import is_kind
 from dscheck.model_checking.model.system import Obligation, Rule, System, Variable
 from dscheck.model_checking.semantics.step import initial_states
 

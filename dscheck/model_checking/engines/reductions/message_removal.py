@@ -36,10 +36,10 @@ from dscheck.model_checking.model.expressions import (
 )
 from dscheck.model_checking.model.layout import State, layout_of
 from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, negation
-from dscheck.model_checking.model.lowering.deadlines import ZERO, positions
-from dscheck.model_checking.model.lowering.deliveries import is_kind, take_from_channel
-from dscheck.model_checking.model.lowering.failure_conditions import item_at, length
-from dscheck.model_checking.model.lowering.sending import ONE
+from dscheck.model_checking.model.lowering.encodings.deadlines import ZERO, positions
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import item_at, length
+from dscheck.model_checking.model.lowering.network.sending import ONE
+from dscheck.model_checking.model.lowering.steps.deliveries import is_kind, take_from_channel
 from dscheck.model_checking.model.real_time import NATURAL
 from dscheck.model_checking.model.system import Definition, Property, Rule, System, Variable, up_name
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of

@@ -51,7 +51,7 @@ from dscheck.model_checking.model.lowering.context import (
     implication,
     negation,
 )
-from dscheck.model_checking.model.lowering.sending import ONE
+from dscheck.model_checking.model.lowering.network.sending import ONE
 from dscheck.model_checking.model.system import Instance, Property, System
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.search.queries import queries_of

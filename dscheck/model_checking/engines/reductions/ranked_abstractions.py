@@ -21,7 +21,7 @@ from dscheck.model_checking.model.analysis.failures import FailureAnalysis
 from dscheck.model_checking.model.analysis.traversal import parts_of
 from dscheck.model_checking.model.expressions import Apply, Expression, Failure, Invoke
 from dscheck.model_checking.model.lowering.context import BOOL, conjunction, negation
-from dscheck.model_checking.model.lowering.failure_conditions import failure_condition
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import failure_condition
 from dscheck.model_checking.model.system import Property, System, Variable
 from dscheck.model_checking.search.exploration import Coverage, Exploration
 from dscheck.model_checking.search.queries import queries_of

@@ -1,4 +1,4 @@
-"""The parts of a timed step that `values` and `dead` must tell apart; see `model/lowering/real_time.py`.
+"""The parts of a timed step that `values` and `dead` must tell apart; see `model/lowering/timed/real_time.py`.
 
 A step lets time pass, has its own effects, and ends with an *epilogue* that updates the zone and the observers of
 properties. An untimed step has only its own effects.
@@ -54,7 +54,7 @@ def reads_times(system: System, formula: Expression) -> bool:
     """Return whether a formula may depend on the numbers that stand for times, which any step can change."""
     if system.timing is None or not system.timing.clocks:
         return False
-    from dscheck.model_checking.model.lowering.time_comparisons import is_comparison
+    from dscheck.model_checking.model.lowering.timed.time_comparisons import is_comparison
 
     return any(part.domain == TIME or is_comparison(part) for part in parts_of(formula))
 
@@ -67,8 +67,8 @@ def stop_deadline(system: System, where: Read, message: Expression, position: Ex
     channel = system.variable(where.variable)
     if system.timing is None or system.timing.durations.delay is None or channel.role != "channel":
         return ()
-    from dscheck.model_checking.model.lowering.deadlines import Deadlines
-    from dscheck.model_checking.model.lowering.timed_settings import channel_kind
+    from dscheck.model_checking.model.lowering.encodings.deadlines import Deadlines
+    from dscheck.model_checking.model.lowering.timed.timed_settings import channel_kind
 
     kind = channel_kind(*(end.process for end in channel.indices))
     deadlines = Deadlines(list(system.timing.keys.kinds[1:]))  # It adds the first kind itself.

@@ -22,7 +22,7 @@ from dscheck.model_checking.model.effects import (
     Write,
 )
 from dscheck.model_checking.model.expressions import Apply, Connective, Expression, Narrow, Read
-from dscheck.model_checking.model.lowering.byzantine import signature_tested_by
+from dscheck.model_checking.model.lowering.encodings.byzantine import signature_tested_by
 
 
 class Execution(Evaluator):

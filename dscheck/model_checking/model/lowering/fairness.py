@@ -4,7 +4,7 @@ Fairness applies to `fair` and `strong fair` actions, timeouts and deliveries, b
 A torn step enables no obligation, but discharges the strong ones of the complete step.
 
 An action has one obligation for each process and parameter binding, and a timeout one for each process. Choices
-inside a body are not fair. A step that stops a timer discharges its timeout; see `timers`. A `strong fair`
+inside a body are not fair. A step that stops a timer discharges its timeout; see `steps.timers`. A `strong fair`
 timeout handler has an additional obligation for each process, which only its own step takes.
 
 A FIFO channel has one obligation, for its head. An unordered channel has one for each distinct message. Any
@@ -24,7 +24,7 @@ honest messages that it accepts.
 With real time, a deadline has the obligation of its timeout or message, whether it is then handled or waits, and every
 pause ends. That excludes the cycles on which a deadline stays pending, and so time stands still: time can pass on such
 a cycle, so the earliest of those deadlines can be the next in each of its state classes. Time cannot pass if something
-waits to be handled in every state. `real_time` adds an obligation against that, which leaves only the cycles on which
+waits to be handled in every state. `timed` adds an obligation against that, which leaves only the cycles on which
 a waiting timeout or message is handled, and another becomes due with no delay.
 
 The additional obligation of a handler is enabled only while its deadline waits. That a deadline can be the next in a
@@ -42,11 +42,15 @@ from typing import Literal as OneOf
 
 from dscheck.model_checking.model import domains
 from dscheck.model_checking.model.expressions import Apply, Bound, Expression, Literal
-from dscheck.model_checking.model.lowering.byzantine import payload
 from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction
-from dscheck.model_checking.model.lowering.deliveries import is_kind
-from dscheck.model_checking.model.lowering.happens_before import FIELD
-from dscheck.model_checking.model.lowering.timers import with_epochs, with_restarts_postponing, with_stops_discharging
+from dscheck.model_checking.model.lowering.encodings.byzantine import payload
+from dscheck.model_checking.model.lowering.encodings.happens_before import FIELD
+from dscheck.model_checking.model.lowering.steps.deliveries import is_kind
+from dscheck.model_checking.model.lowering.steps.timers import (
+    with_epochs,
+    with_restarts_postponing,
+    with_stops_discharging,
+)
 from dscheck.model_checking.model.physical_time import TIME, holds_times
 from dscheck.model_checking.model.system import QUEUE_POSITION, Obligation, Rule
 
@@ -231,6 +235,6 @@ def without_times(value: Expression) -> Expression:
     """Make all times in a value equal. The rest stays, since a guard may read it, as in `when version.retry == 0`."""
     if not holds_times(value.domain):
         return value
-    from dscheck.model_checking.model.lowering.renumbering import with_times_replaced
+    from dscheck.model_checking.model.lowering.timed.renumbering import with_times_replaced
 
     return with_times_replaced(value, lambda _: Literal((0, 0), TIME))

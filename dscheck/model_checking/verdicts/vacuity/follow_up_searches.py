@@ -11,10 +11,10 @@ from dscheck.model_checking.model.analysis.intervals import arithmetic
 from dscheck.model_checking.model.domains import Int
 from dscheck.model_checking.model.expressions import Apply, Expression, Literal
 from dscheck.model_checking.model.lower import lower
-from dscheck.model_checking.model.lowering.antecedents import antecedents_of
 from dscheck.model_checking.model.lowering.context import conjunction, disjunction, negation
-from dscheck.model_checking.model.lowering.failure_conditions import compare
-from dscheck.model_checking.model.lowering.timers import timeout_obligations, with_starts_discharging
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import compare
+from dscheck.model_checking.model.lowering.properties.antecedents import antecedents_of
+from dscheck.model_checking.model.lowering.steps.timers import timeout_obligations, with_starts_discharging
 from dscheck.model_checking.model.system import Instance, Property, Refinement, System
 from dscheck.model_checking.model.temporal import Compound, premises_in
 from dscheck.model_checking.search.exploration import Exploration

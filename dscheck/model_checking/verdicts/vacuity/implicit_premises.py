@@ -15,8 +15,8 @@ from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.domains import Set
 from dscheck.model_checking.model.expressions import Bound, Connective, Expression, Let, Literal, Quantified, Read
 from dscheck.model_checking.model.layout import layout_of
-from dscheck.model_checking.model.lowering.antecedents import antecedents_of
 from dscheck.model_checking.model.lowering.context import BOOL, TRUE, conjunction, disjunction
+from dscheck.model_checking.model.lowering.properties.antecedents import antecedents_of
 from dscheck.model_checking.model.system import Property, System, Variable
 from dscheck.model_checking.semantics.step import initial_states
 

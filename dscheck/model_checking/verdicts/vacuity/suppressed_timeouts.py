@@ -23,9 +23,9 @@ from dscheck.model_checking.model.domains import Id, Int, element_of
 from dscheck.model_checking.model.effects import Write
 from dscheck.model_checking.model.expressions import Bound, Expression, Let, Literal, Quantified, Read
 from dscheck.model_checking.model.layout import State
-from dscheck.model_checking.model.lowering.assumptions import DELAYS, released_name
 from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, negation
-from dscheck.model_checking.model.lowering.failure_conditions import compare
+from dscheck.model_checking.model.lowering.formulas.failure_conditions import compare
+from dscheck.model_checking.model.lowering.steps.assumptions import DELAYS, released_name
 from dscheck.model_checking.model.system import Instance, Property, Rule, System, Variable
 from dscheck.model_checking.search.exploration import Exploration, Violation
 from dscheck.model_checking.search.stepper import Formulas

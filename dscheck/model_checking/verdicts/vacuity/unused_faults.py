@@ -20,7 +20,7 @@ from dscheck.model_checking.model.domains import Id
 from dscheck.model_checking.model.effects import Effect, Effects, If, Note, Write
 from dscheck.model_checking.model.expressions import Apply, Bound, Read
 from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, negation
-from dscheck.model_checking.model.lowering.faults import TORN_START
+from dscheck.model_checking.model.lowering.steps.faults import TORN_START
 from dscheck.model_checking.model.plans import Plan
 from dscheck.model_checking.model.system import Property, Rule, System, Variable, up_name
 from dscheck.model_checking.search.exploration import Exploration

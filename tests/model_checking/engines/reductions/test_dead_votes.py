@@ -18,8 +18,8 @@ from dscheck.model_checking.engines.reductions.dead_variables import find_dead_v
 from dscheck.model_checking.engines.reductions.idle_deliveries import IdleDeliveries
 from dscheck.model_checking.engines.reductions.message_removal import RealRuns, added_invariants, eliminate
 from dscheck.model_checking.engines.strategy import explore_system
-from dscheck.model_checking.model.lowering import changes, deliveries
-from dscheck.model_checking.model.lowering.persistent_messages import Mailbox
+from dscheck.model_checking.model.lowering.network.persistent_messages import Mailbox
+from dscheck.model_checking.model.lowering.steps import changes, deliveries
 from dscheck.model_checking.semantics.initial_stages import slots_read_by, stages_of
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.results.verdict import Outcome

@@ -14,7 +14,8 @@ from dscheck.model_checking.engines.reductions.dead_messages import inboxes_of
 from dscheck.model_checking.engines.reductions.interface import lift_runs
 from dscheck.model_checking.engines.reductions.progress_proofs import new_attempt
 from dscheck.model_checking.engines.strategy import explore_system
-from dscheck.model_checking.model.lowering import preconditions, rules
+from dscheck.model_checking.model.lowering.formulas import preconditions
+from dscheck.model_checking.model.lowering.steps import rules
 from dscheck.model_checking.verdicts.vacuity.unused_faults import _probe
 from tests.support.oracles.reduction_sweep import sweep
 from tests.support.oracles.unreduced_search import compared, systems, unfiltered_guesses

@@ -14,8 +14,8 @@ from dscheck.model_checking.model.constraints import constrained
 from dscheck.model_checking.model.domains import Bool, Id
 from dscheck.model_checking.model.effects import Require, Write
 from dscheck.model_checking.model.expressions import Apply, Literal, Read
-from dscheck.model_checking.model.lowering.byzantine import signature_tested_by
 from dscheck.model_checking.model.lowering.context import TRUE, negation
+from dscheck.model_checking.model.lowering.encodings.byzantine import signature_tested_by
 from dscheck.model_checking.model.system import TimeLimit
 from dscheck.model_checking.semantics.replay import replay
 from dscheck.results.verdict import Outcome
