@@ -17,8 +17,8 @@ from dscheck.report.serialization.forms import FORMS, Form
 from dscheck.report.serialization.records import entries_of
 from dscheck.results.sweep import SweepReport
 from dscheck.results.verdict import Report
-from dscheck.traces.run_results import RunReport
-from dscheck.traces.survival_results import SurvivalReport
+from dscheck.run_results.runs import RunReport
+from dscheck.run_results.survival import SurvivalReport
 from dscheck.traces.verdict import TraceReport
 
 TITLES = {

@@ -31,8 +31,8 @@ from dscheck.fault_injection.shrinking import Shrinking, faults_to_shrink
 from dscheck.report.runs.as_junit import runs_as_junit
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.report.text.runs_as_text import details_of, ending_as_text, run_as_text, runs_as_text, summary_of_runs
+from dscheck.run_results.runs import RunOutcome, RunReport, RunResult
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
 
 _POSITIVE = click.IntRange(min=1)
 _RENDERERS: dict[str, Callable[[RunReport], str]] = {

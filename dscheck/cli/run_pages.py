@@ -12,8 +12,8 @@ from dscheck.cli.console import write_stderr
 from dscheck.fault_injection.config import RunConfig
 from dscheck.report.runs.as_html import runs_as_html
 from dscheck.results.run_timeline import RunTimeline
+from dscheck.run_results.runs import RunOutcome, RunReport, RunResult
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
 from dscheck.verification.runner.explaining.run_timelines import timeline_of
 
 

@@ -29,7 +29,7 @@ from dscheck.report.sweeps.survival import (
     survival_as_text,
     survival_summary,
 )
-from dscheck.traces.survival_results import SurvivalRow
+from dscheck.run_results.survival import SurvivalRow
 
 # The parameters of the command that apply here: those that go into `SweepOptions`, and those for input and output.
 _OF_RUNS = ("runs", "jobs", "seed", "timeout")

@@ -5,7 +5,7 @@ from types import FrameType
 
 from dscheck.fault_injection.messages import Finished, Job, RunEnded, Status, Verification, VerifyRequest
 from dscheck.host.channel import Channel
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 
 
 class CommandChannel:

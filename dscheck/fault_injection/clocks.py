@@ -33,7 +33,7 @@ from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.resource import ConfigProblem, Launch, Resource
 from dscheck.host.executables import OTHER_PROCESSOR, PRIVILEGED, STATIC, obstacle_to_preloading
 from dscheck.report.text.columns import printable
-from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
+from dscheck.run_results.runs import InjectedFault, ProblemKind, RunOutcome, RunVerdict
 
 if TYPE_CHECKING:  # They need Linux.
     from dscheck.fault_injection.processes.cluster import Cluster

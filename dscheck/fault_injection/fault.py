@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from dscheck.base.record import mutable, record
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.resource import Resource
-from dscheck.traces.run_results import ALL_NODES
+from dscheck.run_results.runs import ALL_NODES
 
 if TYPE_CHECKING:  # It needs Linux.
     from dscheck.fault_injection.processes.cluster import Cluster

@@ -22,7 +22,7 @@ from typing import Self
 from dscheck.base.record import record
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.output.run_log import LogPrefix
-from dscheck.traces.run_results import InjectedFault, OutputLine, ProblemKind, RunOutcome, RunVerdict, WorkloadSummary
+from dscheck.run_results.runs import InjectedFault, OutputLine, ProblemKind, RunOutcome, RunVerdict, WorkloadSummary
 
 LOG_NAME = "run.log"
 

@@ -32,7 +32,7 @@ from dscheck.fault_injection.run_file.scripts import script_of
 from dscheck.host.channel import readable
 from dscheck.host.fork_server import ForkServers
 from dscheck.report.text.runs_as_text import script_as_toml
-from dscheck.traces.run_results import AbandonedRun, RunOutcome, RunReport, RunResult, RunVerdict
+from dscheck.run_results.runs import AbandonedRun, RunOutcome, RunReport, RunResult, RunVerdict
 from dscheck.version import VERSION
 
 _STATUS_SECONDS = 0.5

@@ -17,7 +17,7 @@ from dscheck.base.wording import counted
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import Failure
 from dscheck.fault_injection.series import Series, worker_servers
-from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict, ShrunkScript
+from dscheck.run_results.runs import RunOutcome, RunResult, RunVerdict, ShrunkScript
 
 Script = tuple[str, ...]
 

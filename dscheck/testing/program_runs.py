@@ -7,8 +7,8 @@ from dscheck.cli.run import parse_verify_options
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.series import Series, SeriesOptions
 from dscheck.report.text.runs_as_text import coverage_lines, runs_as_text
+from dscheck.run_results.runs import RunOutcome
 from dscheck.testing.assumption_log import log_assumptions
-from dscheck.traces.run_results import RunOutcome
 
 
 def assert_runs(

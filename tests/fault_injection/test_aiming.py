@@ -8,7 +8,7 @@ from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.judging.rhythm import own_interval
 from dscheck.fault_injection.judging.verdicts import BEFORE_FIRST_EVENT
 from dscheck.fault_injection.worker.failures import with_uncaught_exceptions
-from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunResult, RunVerdict
 from tests.support.fixtures.run_files import RULES, config_of, needs_linux
 from tests.support.fixtures.scripted_runs import ScriptedRun
 from tests.support.fixtures.simulated_clusters import Simulation

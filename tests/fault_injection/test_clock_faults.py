@@ -14,8 +14,8 @@ from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.fault_injection.processes.resource import Launch
 from dscheck.fault_injection.run_file.reading import read_config
+from dscheck.run_results.runs import InjectedFault, ProblemKind, RunOutcome
 from dscheck.runtime.errors import CompilerProblem
-from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome
 from tests.support.fixtures.run_files import IDLE, NODE, RULES, WORKLOAD, needs_linux, perform, write_run_file
 
 CLOCK = {"kinds": ["clock"]}

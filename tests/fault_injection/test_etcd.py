@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import needs_linux, perform, require_namespaces, text_of, write_run_file
 
 pytestmark = [

@@ -16,7 +16,7 @@ from dscheck.fault_injection.messages import VerifyRequest, Violation
 from dscheck.fault_injection.output.excerpts import first_exception, last_lines, last_lines_of_all, lines_up_to
 from dscheck.fault_injection.processes.exits import remedy_for_early_exit
 from dscheck.fault_injection.worker.failures import with_timing
-from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunOutcome, RunVerdict
+from dscheck.run_results.runs import InjectedFault, Position, ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import RULES
 from tests.support.fixtures.scripted_runs import ScriptedRun
 from tests.support.fixtures.workloads import SET

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.run_files import IDLE, NODE, WORKLOAD, log_of, needs_linux, one_run, text_of
 

@@ -7,7 +7,7 @@ import pytest
 from dscheck.cli.run import parse_verify_options
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import VerifyRequest
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import config_of
 from tests.support.fixtures.scripted_runs import ScriptedRun
 from tests.support.fixtures.tiered_cases import default, tiered

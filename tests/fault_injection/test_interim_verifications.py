@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.fault_injection.judging.coverage import coverage_of
-from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunResult, RunVerdict
+from dscheck.run_results.runs import InjectedFault, ProblemKind, RunOutcome, RunResult, RunVerdict
 from tests.support.fixtures.run_files import RULES, config_of, needs_linux
 from tests.support.fixtures.simulated_clusters import Simulation
 

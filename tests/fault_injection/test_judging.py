@@ -16,7 +16,7 @@ from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.run_log import Line, RunLog
 from dscheck.fault_injection.processes.exits import require_allowed_exit
 from dscheck.fault_injection.run_file.reading import read_config
-from dscheck.traces.run_results import InjectedFault, RunOutcome, RunReport, RunResult, RunVerdict
+from dscheck.run_results.runs import InjectedFault, RunOutcome, RunReport, RunResult, RunVerdict
 from tests.support.fixtures.run_files import NODE, needs_linux, write_run_file
 
 ACCEPTED, FAILED, INVALID, UNKNOWN = RunOutcome.ACCEPTED, RunOutcome.FAILED, RunOutcome.INVALID, RunOutcome.UNKNOWN

@@ -5,7 +5,7 @@ import pytest
 from dscheck.fault_injection.judging.killed_clients import KilledClients
 from dscheck.fault_injection.messages import Violation
 from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.run_files import RULES
 from tests.support.fixtures.scripted_runs import ScriptedRun

@@ -7,7 +7,7 @@ import pytest
 from dscheck.fault_injection.judging.advice import late_line, notes_on_log
 from dscheck.fault_injection.messages import VerifyRequest, Violation
 from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import RULES
 from tests.support.fixtures.scripted_runs import ScriptedRun
 from tests.support.fixtures.tiered_cases import default, tiered

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import (
     NODE,
     log_of,

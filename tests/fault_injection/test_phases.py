@@ -11,7 +11,7 @@ from dscheck.fault_injection.config.workload import ACKNOWLEDGED, DRIVER, HISTOR
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import RunEnded, Verification
 from dscheck.fault_injection.network.resource import Networks
-from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
+from dscheck.run_results.runs import ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import RULES, config_of, needs_linux
 from tests.support.fixtures.simulated_clusters import Simulation
 from tests.support.fixtures.workloads import workload_config

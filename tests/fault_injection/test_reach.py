@@ -12,7 +12,7 @@ from unittest.mock import Mock
 import pytest
 
 from dscheck.fault_injection.messages import Job, RunEnded
-from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
+from dscheck.run_results.runs import ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import IDLE, NODE, config_of, needs_linux, one_run, text_of
 
 pytestmark = needs_linux

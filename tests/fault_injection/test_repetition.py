@@ -19,8 +19,8 @@ from dscheck.fault_injection.messages import ControlRun, Finished, Job, RunEnded
 from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
 from dscheck.report.serialization.reports import report_from_json
 from dscheck.report.text.runs_as_text import runs_as_text
+from dscheck.run_results.runs import InjectedFault, ProblemKind, RunOutcome, RunVerdict
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import NODE, config_of, needs_linux, write_run_file
 
 pytestmark = needs_linux

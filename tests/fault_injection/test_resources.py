@@ -8,7 +8,7 @@ from dscheck.fault_injection.fault import Kind
 from dscheck.fault_injection.faults.kinds import BUILT_IN, resources_of
 from dscheck.fault_injection.messages import Job
 from dscheck.fault_injection.processes.resource import Resource
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import config_of, needs_linux
 from tests.support.fixtures.simulated_clusters import Simulation
 

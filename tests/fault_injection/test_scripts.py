@@ -17,8 +17,8 @@ from dscheck.fault_injection.run_file.scripts import script_of
 from dscheck.fault_injection.shrinking import Search, is_same_failure
 from dscheck.fault_injection.sweep.running import Sweep, SweepOptions
 from dscheck.fault_injection.worker.control_runs import control_run
+from dscheck.run_results.runs import RunOutcome, RunResult, RunVerdict
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.run_results import RunOutcome, RunResult, RunVerdict
 from tests.support.fixtures.run_files import config_of, needs_linux, write_run_file
 from tests.support.fixtures.simulated_clusters import Simulation
 

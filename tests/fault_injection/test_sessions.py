@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from dscheck.fault_injection.messages import RunEnded
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import IDLE, WORKLOAD, log_of, needs_linux, one_run, text_of
 from tests.support.fixtures.tiered_cases import only_first
 

@@ -19,9 +19,9 @@ from dscheck.fault_injection.sweep import rows
 from dscheck.fault_injection.sweep.outcomes import after_repeating, may_be_overloaded, notes_of, outcome_of
 from dscheck.fault_injection.sweep.rows import plan_rows
 from dscheck.report.sweeps.survival import survival_as_csv, survival_as_html, survival_as_text
+from dscheck.run_results.runs import InjectedFault, ProblemKind, RunOutcome, RunReport, RunResult, RunVerdict
+from dscheck.run_results.survival import RowOutcome, SurvivalReport, SurvivalRow
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome, RunReport, RunResult, RunVerdict
-from dscheck.traces.survival_results import RowOutcome, SurvivalReport, SurvivalRow
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.run_files import (
     IDLE,

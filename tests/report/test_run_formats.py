@@ -11,7 +11,7 @@ from dscheck.report.runs.as_html import MAX_BYTES
 from dscheck.report.runs.as_junit import runs_as_junit
 from dscheck.report.serialization.reports import SavedError, report_as_json, report_from_json
 from dscheck.report.text.runs_as_text import runs_as_text
-from dscheck.traces.run_results import (
+from dscheck.run_results.runs import (
     Coverage,
     NodeOperations,
     OutputLine,

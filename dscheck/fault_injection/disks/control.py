@@ -17,7 +17,7 @@ from dscheck.fault_injection.disks.tracer import Activity, serve
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.host import tracing
 from dscheck.host.channel import Channel
-from dscheck.traces.run_results import ProblemKind, RunOutcome
+from dscheck.run_results.runs import ProblemKind, RunOutcome
 
 _REQUIREMENTS = (
     "A power loss needs Linux 5.3 on x86-64 or arm64, and the right to trace the node's processes, which `strace true` "

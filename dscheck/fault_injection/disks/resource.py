@@ -19,7 +19,7 @@ from dscheck.fault_injection.messages import Job
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.resource import Launch, Resource
 from dscheck.report.text.columns import printable
-from dscheck.traces.run_results import InjectedFault, RunOutcome, RunResult, RunVerdict, Storage
+from dscheck.run_results.runs import InjectedFault, RunOutcome, RunResult, RunVerdict, Storage
 
 if TYPE_CHECKING:  # They need Linux.
     from dscheck.fault_injection.processes.cluster import Cluster

@@ -27,7 +27,7 @@ from dscheck.fault_injection.messages import Failure, Job, RunEnded, Symptom
 from dscheck.fault_injection.output.excerpts import last_lines
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.fault_injection.processes.cluster import Cluster
-from dscheck.traces.run_results import InjectedFault, ProblemKind, RunOutcome
+from dscheck.run_results.runs import InjectedFault, ProblemKind, RunOutcome
 
 _RECOVERY_LENGTH = 0.2  # times `length`: the assumed duration of a recovery that needs no start
 

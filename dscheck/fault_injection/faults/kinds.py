@@ -23,7 +23,7 @@ from dscheck.fault_injection.network import links
 from dscheck.fault_injection.network.resource import network_kind
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.resource import Resource
-from dscheck.traces.run_results import InjectedFault
+from dscheck.run_results.runs import InjectedFault
 
 if TYPE_CHECKING:  # It needs Linux.
     from dscheck.fault_injection.processes.cluster import Cluster

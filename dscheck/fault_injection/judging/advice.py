@@ -24,7 +24,7 @@ from dscheck.fault_injection.output.observations import matches
 from dscheck.fault_injection.output.own_lines import WORKLOAD_ENDS
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line
 from dscheck.language.rules.templates import Template
-from dscheck.traces.run_results import FailureTiming, InjectedFault
+from dscheck.run_results.runs import FailureTiming, InjectedFault
 
 FLUSH = "flush each line, or put `stdbuf -oL` before a C or C++ program"
 EXEMPT_LAST_REQUESTS = f'declare `event ends = "{WORKLOAD_ENDS}"`, and exempt what shortly precedes it'

@@ -8,7 +8,7 @@ from dscheck.base.wording import counted
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.fault import Kind
 from dscheck.fault_injection.faults.kinds import KILL, known_kinds, listed_kinds, resources_of
-from dscheck.traces.run_results import Coverage, RunResult
+from dscheck.run_results.runs import Coverage, RunResult
 
 _MUCH_LONGER = 2  # times `length`
 _MIN_INTERVAL_SECONDS = 1.0  # A shorter wait may be due to the load of the machine.

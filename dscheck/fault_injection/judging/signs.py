@@ -24,8 +24,8 @@ from dscheck.fault_injection.judging.timing import Sign, as_seconds
 from dscheck.fault_injection.judging.waits import waits_between, waits_for_answers
 from dscheck.fault_injection.messages import LOG_NAME, Violation
 from dscheck.fault_injection.output.run_log import MICROSECONDS, Line, RunLog
+from dscheck.run_results.runs import InjectedFault
 from dscheck.traces.events.durations import NANOSECONDS
-from dscheck.traces.run_results import InjectedFault
 
 
 class Signs:

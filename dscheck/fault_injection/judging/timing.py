@@ -13,7 +13,7 @@ the wait, such as an unanswered request. A later fault may then still be the cau
 from collections.abc import Sequence
 
 from dscheck.base.record import record
-from dscheck.traces.run_results import FailureTiming, InjectedFault, Position
+from dscheck.run_results.runs import FailureTiming, InjectedFault, Position
 
 
 @record

@@ -26,7 +26,7 @@ from dscheck.fault_injection.judging.killed_clients import Holder, KilledClients
 from dscheck.fault_injection.messages import Verification, Violation
 from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.run_log import Line
-from dscheck.traces.run_results import InjectedFault, OutputLine, RunOutcome, RunVerdict
+from dscheck.run_results.runs import InjectedFault, OutputLine, RunOutcome, RunVerdict
 
 _SURVIVOR = "survivor"  # the rule of the shipped files that demands work by a node which is not killed afterwards
 _EXEMPT_SECONDS = 2

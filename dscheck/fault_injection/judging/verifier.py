@@ -27,6 +27,7 @@ from dscheck.fault_injection.judging.histories import is_unread, lines_before, t
 from dscheck.fault_injection.messages import LOG_NAME, Verification, VerifyRequest, Violation
 from dscheck.language.rules.templates import Template
 from dscheck.report.text.assumptions import WARNING, caveats_of_passes
+from dscheck.run_results.runs import RunOutcome, RunVerdict
 from dscheck.traces.checks import CHECKS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.finding import (
@@ -44,7 +45,6 @@ from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.run_results import RunOutcome, RunVerdict
 from dscheck.traces.verdict import TraceReport
 from dscheck.verification.runner.rule_runs import asks_for_other_checks, may_use_spec, rule_run_for
 from dscheck.verification.runner.unexamined_options import END_NOT_CHECKED, EXAMINE_THE_END

@@ -26,7 +26,7 @@ from dscheck.fault_injection.network.listeners import finds_sockets
 from dscheck.fault_injection.network.taps import CARRIED
 from dscheck.host.loopback import equip_loopback
 from dscheck.host.network_namespaces import enter_new_network, lending_network_rights
-from dscheck.traces.run_results import ProblemKind, RunOutcome
+from dscheck.run_results.runs import ProblemKind, RunOutcome
 
 IMPOSSIBLE = "network faults are impossible on this system: "  # The cause follows.
 _ASSIGNED_PORTS = range(32768, 61000)  # the kernel's default

@@ -28,7 +28,7 @@ from dscheck.fault_injection.network.packets import UDP
 from dscheck.fault_injection.network.shared_names import BoundNames, abstract_sockets
 from dscheck.fault_injection.network.switch import Switch, SwitchError, SwitchProcess
 from dscheck.host.network_namespaces import enter_network, open_network
-from dscheck.traces.run_results import ProblemKind, RunOutcome
+from dscheck.run_results.runs import ProblemKind, RunOutcome
 
 _WATCH_SECONDS_PER_PLACE = 0.05  # between calls of `require_working`, which takes about a fiftieth of that time
 

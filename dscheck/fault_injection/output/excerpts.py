@@ -17,8 +17,8 @@ from operator import attrgetter
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.output.run_log import Line, RunLog
 from dscheck.fault_injection.output.stack_traces import StackTrace, stack_traces
+from dscheck.run_results.runs import OutputLine
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
-from dscheck.traces.run_results import OutputLine
 from dscheck.verification.runner.explaining.excerpts.shapes import shape_of
 
 _LINES_OF_CULPRIT = 12  # the process that has failed

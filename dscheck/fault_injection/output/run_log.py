@@ -18,9 +18,9 @@ from operator import attrgetter
 from pathlib import Path
 
 from dscheck.base.record import mutable, record
+from dscheck.run_results.runs import OutputLine
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
-from dscheck.traces.run_results import OutputLine
 from dscheck.verification.runner.explaining.excerpts.masking import masked
 
 MICROSECONDS = 1_000_000  # in a second

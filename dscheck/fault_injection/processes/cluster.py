@@ -40,8 +40,8 @@ from dscheck.fault_injection.processes.resource import Launch, Resource
 from dscheck.fault_injection.processes.sessions import Session
 from dscheck.fault_injection.processes.shared_output import SharedOutput
 from dscheck.host import linux
+from dscheck.run_results.runs import RunOutcome
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
-from dscheck.traces.run_results import RunOutcome
 
 _POLL_SECONDS = 0.02  # for exits and signals; output ends a wait immediately
 _MAX_LATENESS = 1.0  # seconds, by which skipped time may put off a poll; at most a quarter of `gap` and of `rest`

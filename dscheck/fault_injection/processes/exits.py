@@ -27,7 +27,7 @@ from dscheck.fault_injection.output.excerpts import last_lines, last_lines_of_al
 from dscheck.fault_injection.output.observations import Observations
 from dscheck.fault_injection.output.run_log import Line, RunLog
 from dscheck.fault_injection.processes.shared_output import SharedOutput
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 
 _NOT_EXECUTED = (126, 127)  # the exit codes of a shell that cannot start a command
 # as shells, Python, Node.js, Java and Go say it

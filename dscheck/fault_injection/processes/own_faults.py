@@ -24,7 +24,7 @@ from dscheck.fault_injection.processes.exits import describe_exit
 from dscheck.fault_injection.processes.guard import Guard
 from dscheck.fault_injection.processes.sessions import Session
 from dscheck.host.network_namespaces import lending_network_rights
-from dscheck.traces.run_results import OutputLine, RunOutcome
+from dscheck.run_results.runs import OutputLine, RunOutcome
 
 _POLL_SECONDS = 0.005
 _MAX_LINES = 10

@@ -21,7 +21,7 @@ from dscheck.base.record import record
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.host import linux
-from dscheck.traces.run_results import ProblemKind, RunOutcome
+from dscheck.run_results.runs import ProblemKind, RunOutcome
 
 _SSH = "ssh"
 _RELAYS = frozenset({_SSH, "docker", "docker-compose", "podman", "podman-remote", "nerdctl", "kubectl", "oc", "lxc"})

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from dscheck.base.record import mutable
 from dscheck.fault_injection.config import RunConfig
 from dscheck.fault_injection.messages import Job
-from dscheck.traces.run_results import InjectedFault, RunResult, RunVerdict
+from dscheck.run_results.runs import InjectedFault, RunResult, RunVerdict
 
 if TYPE_CHECKING:  # It needs Linux.
     from dscheck.fault_injection.processes.guard import Guard

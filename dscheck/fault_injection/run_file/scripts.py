@@ -12,7 +12,7 @@ from dscheck.base.wording import hint
 from dscheck.fault_injection.config import ScriptedFault
 from dscheck.fault_injection.fault import Kind
 from dscheck.fault_injection.run_file.toml_table import Table, seconds_of
-from dscheck.traces.run_results import ALL_NODES, InjectedFault
+from dscheck.run_results.runs import ALL_NODES, InjectedFault
 
 SCRIPT = "script"
 _EXAMPLE = "pause of 3 for 2s after acked"

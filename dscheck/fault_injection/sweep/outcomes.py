@@ -16,8 +16,8 @@ from dataclasses import replace
 from dscheck.fault_injection.config import FaultSettings
 from dscheck.fault_injection.faults.kinds import known_kinds
 from dscheck.fault_injection.judging.verdicts import BEFORE_FIRST_EVENT, MAY_BE_UNTESTED
-from dscheck.traces.run_results import ProblemKind, RunOutcome, RunReport, RunVerdict
-from dscheck.traces.survival_results import RowOutcome, SurvivalRow
+from dscheck.run_results.runs import ProblemKind, RunOutcome, RunReport, RunVerdict
+from dscheck.run_results.survival import RowOutcome, SurvivalRow
 
 _MAX_MESSAGE_WIDTH = 80
 _IDLE_FAULTS = 4  # After so many faults without any effect, further runs would have none either.

@@ -27,7 +27,7 @@ from dscheck.base.record import record
 from dscheck.fault_injection.config import DEFAULT_COUNT, FaultSettings, RunConfig
 from dscheck.fault_injection.fault import Need
 from dscheck.fault_injection.faults.kinds import DELAY, KILL, PAUSE, known_kinds
-from dscheck.traces.survival_results import RowOutcome, SurvivalRow
+from dscheck.run_results.survival import RowOutcome, SurvivalRow
 
 KINDS, COUNT = "faults.kinds", "faults.count"
 _MIN_NODES_FOR_TWO = 3  # One node is then left.

@@ -38,8 +38,8 @@ from dscheck.fault_injection.sweep.outcomes import (
     outcome_of,
 )
 from dscheck.fault_injection.sweep.rows import COUNT, KINDS, NO_FAULTS, PlannedRow, plan_further_rows, plan_rows
-from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
-from dscheck.traces.survival_results import RowOutcome, SurvivalReport, SurvivalRow
+from dscheck.run_results.runs import RunOutcome, RunReport, RunResult
+from dscheck.run_results.survival import RowOutcome, SurvivalReport, SurvivalRow
 from dscheck.version import VERSION
 
 DEFAULT_RUNS = 3

@@ -30,7 +30,7 @@ from dscheck.fault_injection.output.run_log import MICROSECONDS, Line, RunLog
 from dscheck.fault_injection.output.stack_traces import StackTrace
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.worker.log_checks import LogChecks
-from dscheck.traces.run_results import InjectedFault, Position, ProblemKind, RunVerdict
+from dscheck.run_results.runs import InjectedFault, Position, ProblemKind, RunVerdict
 
 _SAME_MOMENT_SECONDS = 0.5  # A process may take this long from printing a stack trace to its exit.
 

@@ -21,7 +21,7 @@ from dscheck.fault_injection.messages import LOG_NAME, Job, RunEnded, Verificati
 from dscheck.fault_injection.output.own_lines import STOPPED, own_line
 from dscheck.fault_injection.output.run_log import Line
 from dscheck.fault_injection.processes.cluster import Cluster
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 
 _FIRST_INTERVAL = 1.0  # seconds; it doubles, so that all checks together cost about twice as much as the last
 _VARIANT_NAME = ".variant.log"

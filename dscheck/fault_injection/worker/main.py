@@ -31,7 +31,7 @@ from dscheck.fault_injection.worker.control_runs import control_run
 from dscheck.fault_injection.worker.phases import Run
 from dscheck.fault_injection.worker.skipping import Skipping
 from dscheck.host.channel import Channel
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunVerdict
 
 
 def main(parent: Channel) -> None:

@@ -44,7 +44,7 @@ from dscheck.fault_injection.processes.reach import require_within_reach
 from dscheck.fault_injection.worker.failures import explained, with_uncaught_exceptions
 from dscheck.fault_injection.worker.log_checks import LogChecks
 from dscheck.fault_injection.workload.control import WorkloadControl
-from dscheck.traces.run_results import ProblemKind, RunOutcome, RunVerdict
+from dscheck.run_results.runs import ProblemKind, RunOutcome, RunVerdict
 
 _SILENT_SERVICE_SECONDS = 1.0  # after which a service without its own `ready` counts as ready
 _FAULTLESS_SECONDS = 10.0  # for which a workload works if there are no faults

@@ -25,7 +25,7 @@ from dscheck.fault_injection.processes.guard import Guard
 from dscheck.host import linux
 from dscheck.host.executables import STATIC, is_go, obstacle_to_preloading
 from dscheck.report.text.columns import printable
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunVerdict
 
 _OBSTRUCTED_SHARE = 0.5  # of a run's true duration, from which the obstacle is named
 _BUSY_SECONDS = 5  # A longer run that has skipped less than a second says why.

@@ -17,6 +17,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
 from dscheck.fault_injection.config.workload import CAS, DEQUEUE
+from dscheck.run_results.runs import InjectedFault
 from dscheck.traces.checks import isolation
 from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Trace
@@ -26,7 +27,6 @@ from dscheck.traces.histories.linearizability.formatting import location
 from dscheck.traces.histories.models.containers import DRAIN
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.versions import Version, Versions, reads_of
-from dscheck.traces.run_results import InjectedFault
 
 INVENTED = "invented value"
 ABORTED = "aborted read"

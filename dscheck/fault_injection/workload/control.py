@@ -35,11 +35,7 @@ from dscheck.fault_injection.workload.messages import (
 )
 from dscheck.fault_injection.workload.replies import NOTHING_FOUND
 from dscheck.host import linux
-from dscheck.traces.checks import linearizability, workload_findings
-from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.histories.workloads.queues import DUPLICATED, RECOVERED
-from dscheck.traces.logs.readers import read_traces
-from dscheck.traces.run_results import (
+from dscheck.run_results.runs import (
     InjectedFault,
     NodeOperations,
     OtherReply,
@@ -49,6 +45,10 @@ from dscheck.traces.run_results import (
     RunVerdict,
     WorkloadSummary,
 )
+from dscheck.traces.checks import linearizability, workload_findings
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.histories.workloads.queues import DUPLICATED, RECOVERED
+from dscheck.traces.logs.readers import read_traces
 
 _MAX_OTHER_REPLIES = 20
 # The checks of a set and of a queue list the values that were read although their update had timed out, or were read

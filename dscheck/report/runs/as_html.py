@@ -21,7 +21,7 @@ from dscheck.report.runs.problems import problem_of
 from dscheck.report.text.columns import printable
 from dscheck.report.text.runs_as_text import LABELS, fault_as_text, runs_as_text, summary_of_runs
 from dscheck.results.run_timeline import RunTimeline
-from dscheck.traces.run_results import ALL_NODES, InjectedFault, RunReport, RunResult
+from dscheck.run_results.runs import ALL_NODES, InjectedFault, RunReport, RunResult
 
 MAX_BYTES = 5_000_000  # The diagrams are omitted if the page would reach this size with them.
 _LINE_BYTES = 2_500_000  # for the JSON of the log's lines

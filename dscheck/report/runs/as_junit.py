@@ -15,7 +15,7 @@ from dscheck.report.text.runs_as_text import (
     run_as_text,
     summary_of_runs,
 )
-from dscheck.traces.run_results import RunOutcome, RunReport, RunResult
+from dscheck.run_results.runs import RunOutcome, RunReport, RunResult
 
 # In the XML, "met" is a pass, "not met" a failure, and the other two are errors.
 _KINDS: dict[RunOutcome, FindingKind] = {

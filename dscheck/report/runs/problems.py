@@ -1,7 +1,7 @@
 """A short reason for the outcome of a run, for headings and for the message of a test case."""
 
+from dscheck.run_results.runs import RunResult
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.run_results import RunResult
 
 
 def problem_of(run: RunResult) -> str:

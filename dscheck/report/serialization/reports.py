@@ -7,8 +7,8 @@ from dscheck.report.serialization.forms import MalformedReport
 from dscheck.report.serialization.records import from_json, to_json
 from dscheck.results.sweep import SweepReport
 from dscheck.results.verdict import Report
-from dscheck.traces.run_results import RunReport
-from dscheck.traces.survival_results import SurvivalReport
+from dscheck.run_results.runs import RunReport
+from dscheck.run_results.survival import SurvivalReport
 from dscheck.traces.verdict import TraceReport
 
 

@@ -29,7 +29,7 @@ from dscheck.report.sweeps.as_csv import as_plain_field
 from dscheck.report.text.columns import WIDTH, display_width, pad, printable, sentence_lines
 from dscheck.report.text.runs_as_text import details_of
 from dscheck.report.text.style import Role, Style, plain
-from dscheck.traces.survival_results import RowOutcome, SurvivalReport, SurvivalRow
+from dscheck.run_results.survival import RowOutcome, SurvivalReport, SurvivalRow
 
 _LABELS: dict[RowOutcome, tuple[str, Role]] = {
     RowOutcome.ACCEPTED: ("accepted", "good"),

@@ -22,8 +22,8 @@ from dscheck.report.text.columns import WIDTH, pad, printable, sentence_lines
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.style import Role, Style, plain
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
+from dscheck.run_results.runs import ALL_NODES, InjectedFault, OutputLine, RunOutcome, RunReport, RunResult
 from dscheck.traces.finding import TraceOutcome, Witness
-from dscheck.traces.run_results import ALL_NODES, InjectedFault, OutputLine, RunOutcome, RunReport, RunResult
 
 _LEFT = 10  # the width of the first column, as in the report of `verify`
 _MAX_FAULTS = 20  # The earlier ones are only counted.

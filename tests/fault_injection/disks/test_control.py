@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.fault_injection.messages import RunEnded
-from dscheck.traces.run_results import ProblemKind, RunOutcome
+from dscheck.run_results.runs import ProblemKind, RunOutcome
 from tests.support.fixtures.run_files import eventually
 from tests.support.fixtures.traced_nodes import contents_of, disk_of, require_tracing, run_traced, start_traced
 

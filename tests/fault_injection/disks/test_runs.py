@@ -14,7 +14,7 @@ from dscheck.fault_injection.judging.coverage import coverage_of
 from dscheck.fault_injection.messages import Job, RunEnded
 from dscheck.host import linux
 from dscheck.report.text.runs_as_text import fault_as_text, runs_as_text
-from dscheck.traces.run_results import InjectedFault, RunOutcome, RunResult, RunVerdict, Storage
+from dscheck.run_results.runs import InjectedFault, RunOutcome, RunResult, RunVerdict, Storage
 from tests.support.fixtures.run_files import (
     IDLE,
     NODE,

@@ -13,7 +13,7 @@ import pytest
 from dscheck.fault_injection.messages import Finished
 from dscheck.fault_injection.worker import skipping
 from dscheck.host import linux
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import (
     NODE,
     WORKER,

@@ -17,7 +17,7 @@ import pytest
 from dscheck.fault_injection.messages import Finished
 from dscheck.fault_injection.preloading import worker_variables
 from dscheck.host.executables import is_go
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import config_of, needs_linux, require_idle_time
 
 pytestmark = needs_linux

@@ -12,7 +12,7 @@ from dscheck.fault_injection.network.listeners import Listener, Socket
 from dscheck.fault_injection.network.packets import IPV6_FRAGMENT, TCP, UDP, address_to_loopback
 from dscheck.fault_injection.network.resource import Networks
 from dscheck.fault_injection.network.shared_names import BoundNames
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import needs_linux
 from tests.support.generators.packets import ip_packet, tcp, udp
 

@@ -9,7 +9,7 @@ import pytest
 from dscheck.fault_injection.messages import RunEnded
 from dscheck.fault_injection.network.overflow import Overflow
 from dscheck.fault_injection.network.resource import Networks, after_lost_datagrams
-from dscheck.traces.run_results import RunOutcome, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import needs_linux
 
 

@@ -13,7 +13,7 @@ from dscheck.fault_injection.network import routing
 from dscheck.fault_injection.network.listeners import Listener, Socket, _describes_socket, shared_ports
 from dscheck.fault_injection.network.packets import TCP, UDP, flow_of
 from dscheck.fault_injection.network.routing import Router
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import needs_linux
 from tests.support.generators.packets import ACK, SYN, refusal, tcp, udp
 

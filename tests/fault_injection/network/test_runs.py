@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import WORKLOAD, needs_linux, one_run, require_namespaces
 
 pytestmark = [pytest.mark.second_tier, needs_linux]

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import log_of, needs_linux, one_run, require_namespaces
 
 pytestmark = [

@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from dscheck.fault_injection.messages import RunEnded
-from dscheck.traces.run_results import ProblemKind
+from dscheck.run_results.runs import ProblemKind
 from tests.support.fixtures.run_files import needs_linux
 
 pytestmark = needs_linux

@@ -20,7 +20,7 @@ from dscheck.fault_injection.network import links, namespaces, routing
 from dscheck.fault_injection.network.links import Action, Disturbance
 from dscheck.fault_injection.network.node_networks import NodeNetworks
 from dscheck.host import linux
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import eventually, needs_linux, require_namespaces
 
 pytestmark = [pytest.mark.second_tier, needs_linux, pytest.mark.filterwarnings("ignore:.*use of fork")]

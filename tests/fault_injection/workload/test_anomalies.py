@@ -8,7 +8,7 @@ import pytest
 import dscheck
 from dscheck.fault_injection.workload.anomalies import Anomaly, anomaly_of, sentence_of
 from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
-from dscheck.traces.run_results import InjectedFault
+from dscheck.run_results.runs import InjectedFault
 from tests.support.fixtures.toy_store import DAMAGE, GARBAGE, NODES, STEPS, Defect, ToyStore, run_on
 
 pytestmark = pytest.mark.second_tier  # An explanation guards no pass.

@@ -22,7 +22,7 @@ from dscheck.fault_injection.workload.messages import (
     save,
 )
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, Indeterminate, Request
-from dscheck.traces.run_results import InjectedFault, RunOutcome, RunVerdict
+from dscheck.run_results.runs import InjectedFault, RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import needs_linux
 from tests.support.fixtures.workloads import REGISTERS, MemoryStore, clients_of, workload_config
 

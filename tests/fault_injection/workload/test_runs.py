@@ -11,7 +11,7 @@ import pytest
 
 import dscheck
 from dscheck.cli import commands
-from dscheck.traces.run_results import RunOutcome
+from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import eventually, needs_linux, perform, require_namespaces
 from tests.support.fixtures.workloads import write_workload_file
 

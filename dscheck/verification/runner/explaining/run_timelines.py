@@ -24,6 +24,7 @@ from typing import NamedTuple
 
 from dscheck.language.rules.templates import Template
 from dscheck.results.run_timeline import RunTimeline, TimedOperation, TimelineLine
+from dscheck.run_results.runs import RunResult
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.durations import NANOSECONDS
@@ -36,7 +37,6 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by, run_log_lines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.evaluating.bounds import Column
-from dscheck.traces.run_results import RunResult
 from dscheck.verification.runner.explaining.excerpts.masking import masked
 from dscheck.verification.runner.rule_runs import rule_run_for
 

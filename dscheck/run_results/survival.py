@@ -11,7 +11,7 @@ from enum import StrEnum
 
 from dscheck.base.record import record
 from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET, EXIT_UNKNOWN
-from dscheck.traces.run_results import RunReport
+from dscheck.run_results.runs import RunReport
 
 
 class RowOutcome(StrEnum):
