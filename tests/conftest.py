@@ -20,7 +20,8 @@ from dscheck.testing.pytest_support.settings import ASSUMPTION
 from tests.support.fixtures.browser import browser, tab  # noqa: F401 - fixtures
 from tests.support.fixtures.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
 from tests.support.fixtures.network_namespaces import isolated_tlc  # noqa: F401 - a fixture
-from tests.support.fixtures.sampling import TimedSample
+
+pytest_plugins = ["tests.support.fixtures.tiers"]
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.
 # `--hypothesis-profile=searching` tries new examples.
@@ -44,14 +45,9 @@ MODULE_TIER = re.compile(r"^pytestmark = \[?\s*pytest\.mark\.(second_tier|slow)\
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--update-golden", action="store_true", help="write the actual output to tests/golden/")
     parser.addoption("--require-tlc", action="store_true", help="run only the tests that need TLC, and fail without it")
-    parser.addoption("--sample", type=float, metavar="SECONDS", help="run one case of each function, for this long")
-    parser.addoption("--salt", default="", metavar="TEXT", help="with --sample, determines the cases and their order")
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    seconds = config.getoption("--sample")
-    if seconds is not None:
-        config.pluginmanager.register(TimedSample(seconds, config.getoption("--salt")))
     # xdist steals work by default. `--dist` in `addopts` would make every pytest in the clone need xdist.
     is_chosen = any(argument.startswith("--dist") for argument in config.invocation_params.args)
     if config.getoption("dist", None) == "load" and not is_chosen:

@@ -9,10 +9,11 @@ import pytest
 
 from dscheck.conformance.timed import search, strategy
 from dscheck.conformance.timed.cycles import repeated
+from tests.support.fixtures.sweeps import further_range
 from tests.support.fixtures.timed_conformance import of_files
 from tests.support.generators.heartbeat_logs import WATCH_EVENTS, random_watch
 
-SEEDS = [*range(3), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 500))]
+SEEDS = [*range(3), *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(3, 50))]
 
 
 @pytest.mark.second_tier

@@ -19,7 +19,7 @@ from tests.support.fixtures.conformance_inputs import (
     systems_of,
 )
 from tests.support.fixtures.simulated_runs import SMALL, check_trace, system, walks
-from tests.support.fixtures.sweeps import one_in
+from tests.support.fixtures.tiered_cases import slow_except
 from tests.support.generators.altered_traces import mutations, with_events
 from tests.support.oracles.conformance import is_behaviour
 
@@ -27,12 +27,13 @@ pytestmark = pytest.mark.second_tier
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 NAMES = [path.stem for path in TRACEABLE]
+QUICK = ("chubby_lease", "peterson", "proof_of_stake", "raft", "reliable_broadcast")
 
 
 # --- simulate, then verify -----------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("spec", one_in(8, [(name,) for name in NAMES], NAMES))
+@pytest.mark.parametrize("spec", slow_except(QUICK, {name: (name,) for name in NAMES}))
 def test_a_simulation_is_a_behaviour(spec: str) -> None:
     for of in systems_of((SPECS / f"{spec}.dsc").read_text("utf-8"))[:5]:
         for trace in walks(of, 1, 12, 7):

@@ -14,7 +14,7 @@ from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
 from tests.support.fixtures.conformance_inputs import SPECS, TRACEABLE, system_of, systems_of
 from tests.support.fixtures.conformance_specs import BALLOT, FREE, STREAM
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.altered_traces import shuffled, with_events, with_less
 from tests.support.oracles.conformance import is_behaviour
 from tests.support.oracles.properties_of_steps import keeps_all
@@ -149,7 +149,7 @@ def expected_outcome(trace, name, hidden, *, invariants):
     return UNKNOWN if depends_on_clocks else REJECTED
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(6, 100))
+@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 50)])
 @pytest.mark.parametrize("name", SMALL)
 def test_verdict_with_planted_swap_agrees_with_oracle(name, seeds):
     for seed in seeds:
@@ -163,7 +163,7 @@ def test_verdict_with_planted_swap_agrees_with_oracle(name, seeds):
         assert found.outcome is expected_outcome(trace, name, hidden, invariants=invariants), (seed, found.reason)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(30, 300))
+@pytest.mark.parametrize("seeds", [range(30), *further_seeds(30, 50)])
 def test_verdict_on_quorums_and_multicasts_agrees_with_oracle(seeds):
     outcomes = set()
     for seed in seeds:
@@ -176,7 +176,7 @@ def test_verdict_on_quorums_and_multicasts_agrees_with_oracle(seeds):
     assert outcomes == {ACCEPTED, REJECTED}
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(4, 50))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
 @pytest.mark.parametrize("name", [*SMALL, *BEYOND_THE_ORACLE])
 def test_valid_trace_with_fields_removed_is_accepted(name, seeds):
     for seed in seeds:
@@ -187,7 +187,7 @@ def test_valid_trace_with_fields_removed_is_accepted(name, seeds):
         assert found.outcome is ACCEPTED, (seed, found.reason)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(4, 50))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
 @pytest.mark.parametrize("name", ["fifo", "unordered_faults", "centralized_lock:"])
 def test_unrelated_events_do_not_change_a_rejection(name, seeds):
     for seed in seeds:
@@ -199,7 +199,7 @@ def test_unrelated_events_do_not_change_a_rejection(name, seeds):
         assert verdict(with_events(trace, [*padding, *trace.events]), name).outcome is verdict(trace, name).outcome
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(20, 300))
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 50)])
 def test_verdict_on_votes_with_an_ordinary_handler_agrees_with_oracle(seeds):
     outcomes = set()
     for seed in seeds:
@@ -224,7 +224,7 @@ def timed_sections(seed, skew):
     return shuffled(with_events(trace, events), random, skew)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(8, 50))
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 50)])
 @pytest.mark.parametrize("skew", [None, 1, 7])
 def test_verdict_by_timestamps_agrees_with_oracle(skew, seeds):
     outcomes = set()

@@ -17,6 +17,7 @@ from dscheck.conformance.timed import strategy
 from dscheck.language.analysis import read_spec
 from dscheck.model_checking.model.run_settings import system_as_declared
 from dscheck.model_checking.timing.runs.times import times_of
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.lease_logs import log_line
 from tests.support.generators.protocols.timed import random_timed_spec, with_indexed_timers
 from tests.support.generators.timed_tables import NETWORK, PEER, random_table
@@ -27,7 +28,7 @@ pytestmark = pytest.mark.second_tier
 SEEDS = [
     *range(2),
     *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(2, 6)),
-    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(6, 520)),
+    *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(6, 50)),
 ]
 
 

@@ -63,7 +63,7 @@ def handover(redis, lease):
 
 
 @pytest.mark.parametrize(("lease", "blamed"), [(3000, None), (1000, "Server.lease")])
-@pytest.mark.unsampled  # depends on the timing of a real server
+@pytest.mark.exempt(reason="needs a real Redis server")
 def test_lease_of_a_real_server_is_measured(redis, lease, blamed, tmp_path):
     start = time.monotonic()
     log = tmp_path / "run.log"

@@ -19,7 +19,8 @@ from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from tests.support.fixtures.conformance_inputs import SPECS, system_of, systems_of
 from tests.support.fixtures.conformance_specs import BALLOT, STREAM
-from tests.support.fixtures.sweeps import one_in, seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
+from tests.support.fixtures.tiered_cases import slow_except
 from tests.support.generators.altered_traces import shuffled, with_events, with_less
 from tests.support.generators.course_programs import PROGRAMS
 from tests.support.generators.protocols.specs import EVERYTHING, SpecBuilder
@@ -37,6 +38,7 @@ COURSE = [
     "ricart_agrawala:lossy", "centralized_lock:two", "maekawa:", "two_phase_commit:torn_recovery", "lost_update:",
     "causal_broadcast:", "election_with_lock:", "chubby:", "chubby_lease:", "ewd998:three",
 ]  # fmt: skip
+QUICK = ("ring_election:ends_not_crash", "primary_backup:crashes", "lamport_mutex:lossy")
 
 
 def complete_runs(system, max_states):
@@ -74,12 +76,12 @@ def check_complete_runs(system, max_states, max_runs):
     return len(runs)
 
 
-@pytest.mark.parametrize("name", one_in(6, zip(COURSE), COURSE))
+@pytest.mark.parametrize("name", slow_except(QUICK, {name: (name,) for name in COURSE}))
 def test_only_deadlocks_of_the_course_are_rejected(name):
     assert check_complete_runs(system_of(*name.split(":")), 150, 3)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(4, 200, size=10))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 10)])
 def test_only_deadlocks_of_generated_protocols_are_rejected(seeds):
     runs = 0
     for seed in seeds:
@@ -109,7 +111,7 @@ def steps_of(name):
     return Steps(systems_of(OWN[name])[0] if name in OWN else system_of(*name.split(":")))
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(3, 100))
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
 @pytest.mark.parametrize("name", SMALL)
 def test_end_with_hidden_steps_agrees_with_oracle(name, seeds):
     steps = steps_of(name)
@@ -128,7 +130,7 @@ def test_end_with_hidden_steps_agrees_with_oracle(name, seeds):
         assert found.outcome == ("accepted" if is_valid else "rejected"), (seed, found.reason)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(1, 30, size=10))
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 10)])
 @pytest.mark.parametrize("program", PROGRAMS[1:])
 def test_single_processes_refute_no_end_that_the_search_accepts(program, seeds, tmp_path, monkeypatch):
     proofs = []

@@ -63,7 +63,9 @@ def test_ellipsis_omits_whole_lines(shown, matches):
     assert (abridged("a\nb\nc", shown) == shown) is matches
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.slow if name in SLOW else ()) for name in WALKS])
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=(pytest.mark.slow, pytest.mark.in_ci) if name in SLOW else ()) for name in WALKS]
+)
 def test_tutorial_page_runs_with_the_documented_output(name, tmp_path):
     steps = list(STEP.finditer(WALKS[name]))
     assert steps

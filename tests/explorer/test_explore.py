@@ -17,7 +17,7 @@ from dscheck.explorer.position import Position
 from dscheck.explorer.server import ExplorerServer
 from dscheck.explorer.view import view_of
 from dscheck.results.links import RunLink, parse_link
-from tests.support.fixtures.sweeps import one_in
+from tests.support.fixtures.tiered_cases import slow_except
 
 pytestmark = pytest.mark.second_tier
 
@@ -137,7 +137,10 @@ def test_truncated_search_is_unknown(server):
     assert server.execute({"run": "set=N=4&set=network.duplicate=3", "nearest": "false"})["error"].startswith("unknown")
 
 
-@pytest.mark.parametrize("path", one_in(8, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
+QUICK = ("chubby_lease", "peterson", "raft", "reliable_broadcast")
+
+
+@pytest.mark.parametrize("path", slow_except(QUICK, {spec.stem: (spec,) for spec in SPECS}))
 def test_no_action_is_both_offered_and_refused(path):
     source, random, address = SourceFile.read(path), Random(1), RunLink()
     for _ in range(12):

@@ -9,8 +9,7 @@ from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import needs_linux, perform, require_namespaces, text_of, write_run_file
 
 pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.unsampled,
+    pytest.mark.exempt(reason="needs real etcd servers"),
     needs_linux,
     pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd on the PATH"),
 ]

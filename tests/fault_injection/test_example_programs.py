@@ -50,7 +50,6 @@ def test_bug_is_found(run_file, monkeypatch):
 
 @needs_linux
 @pytest.mark.slow
-@pytest.mark.unsampled
 def test_table_agrees_with_its_commands(run_file, monkeypatch):
     require_namespaces()
     monkeypatch.setenv("BUG", "1")

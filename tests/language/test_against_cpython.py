@@ -5,7 +5,7 @@ import pytest
 from dscheck.base.source import SourceFile
 from dscheck.language.formatting.formatter import format_spec
 from tests.support.fixtures.parsing import parse_text
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.python_bodies import PLAIN, RISKY, one_body_for_each, random_body, random_inputs
 from tests.support.oracles.agreement import agrees_with_oracle
 from tests.support.oracles.cpython import disagreements, is_accepted, spec_of
@@ -60,7 +60,8 @@ def test_tlc_agrees_on_every_form(part, tmp_path):
     )
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(2000), 40))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(0, 40)])
 def test_generated_bodies_agree(seeds):
     bodies = accepted(seeds)
     assert len(bodies) >= len(seeds) // 2

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.mutations import SPECS, pieces
 from tests.support.generators.python_bodies import FOREIGN, PLAIN, RISKY, one_body_for_each, random_body, random_inputs
 from tests.support.generators.python_classes import random_program
@@ -58,7 +58,8 @@ def test_the_fix_of_each_refused_form_keeps_its_meaning(forms):
     assert changed_meanings(one_body_for_each(forms)) == []
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(2000), 200))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(0, 200)])
 def test_the_fixes_of_generated_bodies_keep_their_meaning(seeds):
     assert changed_meanings([*map(random_body, seeds), *map(with_another_sign, seeds)]) == []
 
@@ -90,7 +91,8 @@ def test_a_sample_of_processes_and_slips_gets_no_wrong_fix():
     assert wrongly_fixed_slips(range(2)) == []
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(500), 100))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(0, 100)])
 def test_processes_and_slips_get_no_wrong_fix(seeds):
     assert wrongly_fixed_programs(seeds) == []
     assert wrongly_fixed_slips(seeds) == []

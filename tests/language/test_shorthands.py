@@ -9,7 +9,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import Limits
 from dscheck.language.shorthands.python_forms import MAX_JUMPS
 from dscheck.model_checking.engines.strategy import explore_system
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.loops import random_body_with_jumps
 from tests.support.oracles.agreement import agrees_with_oracle, system_of
 
@@ -136,9 +136,7 @@ def test_break_in_the_last_iteration_leaves_no_branch_untaken():
     assert len(system.branches) == 1
 
 
-@pytest.mark.parametrize(
-    "seeds", [pytest.param(range(12), marks=pytest.mark.second_tier), *slow_blocks(range(300), 100)]
-)
+@pytest.mark.parametrize("seeds", [pytest.param(range(12), marks=pytest.mark.second_tier), *further_seeds(0, 100)])
 def test_generated_jumps_agree_with_the_oracle(seeds):
     assert all(agrees_with_oracle(random_body_with_jumps(seed), 100) for seed in seeds)
 

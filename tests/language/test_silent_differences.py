@@ -7,7 +7,7 @@ import pytest
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.pitfalls import FAILS_STRICT, SUSPICIONS
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.python_classes import Program
 from tests.support.generators.slips import slips_of
 from tests.support.oracles import cpython_processes as processes
@@ -50,7 +50,8 @@ def test_the_comparison_finds_a_difference_in_a_later_step():
     assert processes.first_difference(sharing, system) == ("step0", "step1")
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(1000), 100))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(0, 100)])
 def test_many_classes(seeds):
     assert processes.outcomes(seeds[:20], is_plain=True)[processes.AGREES] >= 18
     assert processes.outcomes(seeds[20:], is_plain=False)[processes.WARNED]
@@ -60,7 +61,8 @@ def test_a_sample_of_slips_is_explained():
     assert slips.outcomes(SMALL_SPECS, 24)[slips.REFUSED]
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(10), 1))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(0, 1)])
 def test_many_slips_are_explained(seeds):
     assert slips.outcomes(slips.SHIPPED, 150, seeds.start)[slips.REFUSED]
 

@@ -16,7 +16,7 @@ import pytest
 
 from dscheck.host.files import file_lock
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.in_ci]
 
 TRACES = Path(__file__).resolve().parents[2] / "traces"
 COUNTERS = """\

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.mutations import SPECS, mutated
 
 TEXTS = [path.read_text("utf-8") for path in SPECS]
@@ -58,7 +58,7 @@ def test_mutated_specs(block: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", slow_blocks(range(10_000, 13_000), 50))
+@pytest.mark.parametrize("seeds", [range(10_000, 10_005), *further_seeds(10_000, 50)])
 def test_mutated_specs_by_the_thousand(seeds: range) -> None:
     for seed in seeds:
         random = Random(seed)

@@ -8,6 +8,7 @@ from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.model.lowering.network import persistent_messages
 from dscheck.traces.finding import TraceOutcome
+from tests.support.fixtures.sweeps import further_range
 from tests.support.oracles.explicit_encodings import (
     BYZANTINE,
     ORDERS,
@@ -36,7 +37,7 @@ TROUBLES = [
 
 
 def seeds(few, many):
-    return [*range(few), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(few, many))]
+    return [*range(few), *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(few, many - few))]
 
 
 def troubled(seed, properties):

@@ -10,7 +10,7 @@ from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model_checking.model.lower import lower
 from dscheck.model_checking.model.plans import plans_of
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 
 pytestmark = pytest.mark.second_tier
 
@@ -81,7 +81,7 @@ def is_accepted(text):
     return True
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=200))
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
 def test_no_expression_causes_an_internal_error(seeds):
     outcomes = set()
     for seed in seeds:

@@ -10,7 +10,7 @@ from dscheck import Outcome
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.model_checking.engines.strategy import explore_system
-from tests.support.fixtures.sweeps import assert_exercised, seed_blocks, slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, further_seeds
 from tests.support.generators.protocols import random_enrolment_spec, random_voting_spec
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.agreement import system_of
@@ -79,18 +79,18 @@ def assert_verdicts_of_the_translation(seeds, max_oracle_states, **features):
 
 
 @pytest.mark.parametrize(
-    "seeds", [pytest.param(DISTINGUISHING_SEEDS, id="distinguishing"), *seed_blocks(fast=1, slow=400)]
+    "seeds", [pytest.param(DISTINGUISHING_SEEDS, id="distinguishing"), range(1), *further_seeds(1, 50)]
 )
 def test_verdicts_agree_with_the_translation(seeds):
     assert_verdicts_of_the_translation(seeds, MAX_ORACLE_STATES)
 
 
-@pytest.mark.parametrize("seeds", [pytest.param((70,), id="distinguishing"), *seed_blocks(fast=1, slow=75)])
+@pytest.mark.parametrize("seeds", [pytest.param((70,), id="distinguishing"), range(1), *further_seeds(1, 50)])
 def test_a_restart_with_another_fault_agrees_with_the_translation(seeds):
     assert_verdicts_of_the_translation(seeds, 4 * MAX_ORACLE_STATES, restarts=True)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
 def test_a_ghost_variable_changes_no_verdict(seeds):
     members = ["ghost var parity: bool = false"]
     assert_same_verdicts(
@@ -98,7 +98,7 @@ def test_a_ghost_variable_changes_no_verdict(seeds):
     )
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
 def test_a_dead_send_changes_no_verdict(seeds):
     def with_dead_send(seed):
         statement = ["if never:", "    send Unused to Nobody"]
@@ -107,12 +107,12 @@ def test_a_dead_send_changes_no_verdict(seeds):
     assert_same_verdicts(seeds, with_dead_send)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_a_process_that_polls_in_vain_changes_no_verdict(seeds):
     assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + RETRYING_POLLER)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_a_busy_process_changes_only_quiescence_and_deadlock(seeds):
     def applies(name):
         return name != "deadlock" and "quiet" not in name
@@ -120,7 +120,7 @@ def test_a_busy_process_changes_only_quiescence_and_deadlock(seeds):
     assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + BUSY_POLLER, applies)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
 def test_liveness_properties_change_no_other_verdict(seeds):
     for seed in seeds:
         text = random_voting_spec(seed)
@@ -148,7 +148,7 @@ def compare_restarted_timers(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", slow_blocks(range(200), 20))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(0, 20)])
 def test_a_result_lists_the_restarted_timers_that_liveness_needs(seeds):
     assert_exercised(compare_restarted_timers, seeds, witness=7)
 

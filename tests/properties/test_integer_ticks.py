@@ -12,6 +12,7 @@ from dscheck.model_checking.semantics.normalise import normalise
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.generators.protocols.tallies import random_tally_spec
 from tests.support.generators.protocols.timed import random_drifting_spec, random_timed_spec
@@ -134,19 +135,19 @@ def compare_liveness(text):
     return True
 
 
-def blocks(fast, slow, size):
+def blocks(fast, size):
     """The first seed and the number of protocols of each test."""
-    marked = [pytest.param(1000 * block, size, marks=pytest.mark.slow) for block in range(1, slow // size + 1)]
+    marked = [pytest.param(first, size, marks=pytest.mark.slow) for first in further_range(1000, 1000)[::1000]]
     return [(0, fast), *marked]
 
 
-@pytest.mark.parametrize(("first_seed", "number"), blocks(6, 1000, 50))
+@pytest.mark.parametrize(("first_seed", "number"), blocks(6, 50))
 def test_states_steps_and_safety_verdicts_equal_those_of_ticks(first_seed, number):
     compared = filter(compare_safety, map(random_timed_spec, range(first_seed, first_seed + 1000)))
     assert len(list(islice(compared, number))) == number
 
 
-@pytest.mark.parametrize(("first_seed", "number"), blocks(1, 20, 20))
+@pytest.mark.parametrize(("first_seed", "number"), blocks(1, 20))
 def test_quorums_of_ordinary_messages_equal_those_of_ticks(first_seed, number):
     def compare(seed):
         is_compared = compare_safety(random_tally_spec(seed, timed=True))
@@ -156,14 +157,14 @@ def test_quorums_of_ordinary_messages_equal_those_of_ticks(first_seed, number):
     assert len(list(islice(compared, number))) == number
 
 
-@pytest.mark.parametrize(("first_seed", "number"), blocks(3, 200, 50))
+@pytest.mark.parametrize(("first_seed", "number"), blocks(3, 50))
 def test_liveness_verdicts_equal_those_of_ticks(first_seed, number):
     texts = (random_timed_spec(seed, liveness=True) for seed in range(first_seed, first_seed + 1000))
     compared = filter(compare_liveness, texts)
     assert len(list(islice(compared, number))) == number
 
 
-@pytest.mark.parametrize(("first_seed", "number"), blocks(2, 40, 20))
+@pytest.mark.parametrize(("first_seed", "number"), blocks(2, 20))
 @pytest.mark.parametrize("liveness", [False, True])
 def test_cuts_that_drop_equal_those_of_ticks(first_seed, number, liveness):
     texts = with_dropping_cuts(lambda seed: random_timed_spec(seed, liveness=liveness), first_seed)

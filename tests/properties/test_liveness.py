@@ -10,7 +10,7 @@ from dscheck.base.property_kinds import Claim
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.verdicts.counterexamples import counterexample_of
 from dscheck.results.verdict import Outcome
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import Features, random_liveness_spec
 from tests.support.oracles.agreement import ENGINES, system_of
 from tests.support.oracles.liveness import TooLarge, explored, is_violated
@@ -62,7 +62,8 @@ def test_engines_agree_with_brute_force(name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", FEATURES)
-@pytest.mark.parametrize("seeds", slow_blocks(range(1_000, 1_400), 100))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(1000, 1010), *further_seeds(1_000, 100)])
 def test_engines_agree_with_brute_force_on_thousands_of_specs(name: str, seeds: range) -> None:
     verdicts = [agree(random_liveness_spec(seed, FEATURES[name])) for seed in seeds]
     assert any(found is not None for found in verdicts)

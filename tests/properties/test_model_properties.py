@@ -9,6 +9,7 @@ from dscheck.base.options import Limits
 from dscheck.base.source import examples_folder
 from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.fixtures.history_traces import history_trace
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols.properties import (
     OPERATIONS,
     random_clients,
@@ -21,7 +22,7 @@ from tests.support.oracles.agreement import observations, oracle_valuation, syst
 pytestmark = pytest.mark.second_tier
 
 SEARCHES = [("reference", "none"), ("auto", "none"), ("auto", "all")]
-BLOCKS = [range(8), *(pytest.param(range(start, start + 40), marks=pytest.mark.slow) for start in (8, 48, 88))]
+BLOCKS = [range(8), *further_seeds(8, 40)]
 
 
 def complete_graph(text):

@@ -12,7 +12,7 @@ from dscheck.model_checking.search.queries import queries_of
 from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.model_checking.semantics.normalise import normalise
 from dscheck.model_checking.semantics.step import Transition, initial_states, transitions
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import Features, random_formulas, random_spec
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.permutation import permuted
@@ -42,7 +42,7 @@ def truths(system: System, state: State) -> list[object]:
     return found
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=12, slow=100))
+@pytest.mark.parametrize("seeds", [range(12), *further_seeds(12, 50)])
 def test_normalisation_changes_no_step_and_no_property(seeds) -> None:
     clocked = [system for system in systems(seeds, Features(stamps=True, depth=1)) if layout_of(system).clocked]
     assert len(clocked) >= len(seeds) // 3
@@ -73,7 +73,7 @@ def assert_commutes_with_normalisation(system: System) -> None:
         }
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=12, slow=300))
+@pytest.mark.parametrize("seeds", [range(12), *further_seeds(12, 50)])
 def test_permutations_map_steps_to_steps(seeds) -> None:
     # No failures: which of several failures a quantifier reports may depend on the order of the processes.
     generated = systems(seeds, Features(failing=False))
@@ -83,7 +83,7 @@ def test_permutations_map_steps_to_steps(seeds) -> None:
         assert_commutes_with_permutations(system)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=200))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
 def test_permutations_preserve_the_values_of_formulas(seeds) -> None:
     for seed in seeds:
         assert_commutes_with_permutations(system_of(random_formulas(seed, 10, failing=False)))
@@ -113,7 +113,7 @@ def assert_commutes_with_permutations(system: System) -> None:
                 known |= level
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=50))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
 def test_a_step_property_without_old_is_its_value_on_a_stuttering_step(seeds) -> None:
     """Dead-message elimination checks this form as an invariant, so it must not read a previous state."""
     for seed in seeds:

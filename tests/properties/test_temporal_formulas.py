@@ -7,7 +7,7 @@ import pytest
 
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.model_checking.pipeline import check_text
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import FEATURE_SETS
 from tests.support.generators.protocols.temporal import random_cyclic_spec, random_formula, random_temporal_spec
 from tests.support.oracles import voting
@@ -48,7 +48,7 @@ def assert_agreement(texts):
     assert seen[False]
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(2, 30, size=15))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 15)])
 def test_verdicts_on_cyclic_protocols_match_the_oracle(seeds):
     assert_agreement(random_cyclic_spec(seed, 6) for seed in seeds)
 
@@ -76,7 +76,7 @@ def test_verdicts_on_quorum_handlers_match_the_oracle():
     assert_agreement(map(voting_spec, range(18)))
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(2, 80, size=40))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 40)])
 def test_verdicts_match_brute_force_over_lassos(seeds):
     for seed in seeds:
         text = random_cyclic_spec(seed, 12, is_tiny=True)

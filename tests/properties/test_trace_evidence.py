@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.logged_runs import (
     EVIDENCE,
     SKEW,
@@ -34,9 +35,7 @@ LOWERED_THRESHOLDS = {
 
 
 def seeds(few, many):
-    return pytest.mark.parametrize(
-        "seeds", [range(few), pytest.param(range(few, many), marks=pytest.mark.slow)], ids=["few", "many"]
-    )
+    return pytest.mark.parametrize("seeds", [range(few), *further_seeds(few, many - few)])
 
 
 def rejections(report):

@@ -12,6 +12,7 @@ from dscheck.report.diagrams.layout import layout_of
 from dscheck.report.diagrams.picture import figures_of
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from tests.support.fixtures.diagrams import DIAGRAMS, eventful, tall
+from tests.support.fixtures.sweeps import further_range
 from tests.support.oracles.diagram_rules import broken_rules
 
 pytestmark = pytest.mark.second_tier
@@ -72,12 +73,16 @@ def test_sample_diagrams(name):
     assert broken_rules(layout_of(DIAGRAMS[name])) == []
 
 
-@pytest.mark.parametrize("seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(8, 400))])
+@pytest.mark.parametrize(
+    "seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(8, 50))]
+)
 def test_generated_runs_with_faults(seed):
     assert broken_rules(layout_of(eventful(seed, 2 + seed % 4, 4 + seed % 17))) == []
 
 
-@pytest.mark.parametrize("seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 24))])
+@pytest.mark.parametrize(
+    "seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(3, 5))]
+)
 def test_generated_runs_with_long_labels(seed):
     assert broken_rules(layout_of(tall(seed, 2 + seed % 6, 5 + 7 * (seed % 8)))) == []
 

@@ -17,7 +17,7 @@ from dscheck.model_checking import pipeline
 from dscheck.report.serialization.reports import report_as_json, report_from_json
 from dscheck.results.verdict import FileResult, Outcome, Report
 from tests.support.fixtures.spec_counts import COUNTS, SPECS, row, rows, run_check
-from tests.support.fixtures.sweeps import one_in
+from tests.support.fixtures.tiered_cases import slow_except
 
 pytestmark = pytest.mark.second_tier
 
@@ -94,9 +94,17 @@ def test_recorded_counts_have_no_stale_row() -> None:
 
 # A parameterized proof explores larger instances than the one whose counts it reports.
 SMALL_CHECKS = [check for check in CHECKS if states_on_record(*check) <= SMALL and not check[1].startswith("all")]
+QUICK_CHECKS = (
+    "bank_account-small", "bully-torn", "bully-recovery", "byzantine_generals-four", "causal_broadcast-fifo_channels",
+    "chang_roberts-two_winners", "clock_ids-too_soon", "commit_wait-drift_tie", "dotted_version_vectors-dotted",
+    "ewd998-uncounted", "heartbeat-tie", "hybrid_clocks-physical", "lamport_mutex-crash", "paxos-keeps_to_its_own",
+    "peterson-stays", "ricart_agrawala-lossy", "selfish_mining-forks", "two_phase_commit-overtaken",
+)  # fmt: skip
 
 
-@pytest.mark.parametrize(("name", "check"), one_in(3, SMALL_CHECKS, map("-".join, SMALL_CHECKS)))
+@pytest.mark.parametrize(
+    ("name", "check"), slow_except(QUICK_CHECKS, {"-".join(check): check for check in SMALL_CHECKS})
+)
 def test_the_reference_semantics_gives_the_same_counts(name: str, check: str) -> None:
     if any(
         note.startswith(("convex hull", "zone inclusion", "timestamp ranks")) for note in run_check(name, check).notes

@@ -11,9 +11,8 @@ ROOT = Path(__file__).parents[2]
 INSTALLED = shutil.which("initdb") or any(Path("/usr/lib/postgresql").glob("*/bin/initdb"))
 
 
-@pytest.mark.slow
+@pytest.mark.exempt(reason="needs a real PostgreSQL server")
 @pytest.mark.skipif(not INSTALLED, reason="PostgreSQL is not installed (Debian package postgresql)")
-@pytest.mark.unsampled  # depends on the timing of a real server
 def test_each_level_allows_the_documented_anomalies(tmp_path):
     command = [sys.executable, ROOT / "docs/examples/postgresql_isolation.py", tmp_path]
     output = subprocess.run(command, check=True, stdout=subprocess.PIPE, encoding="utf-8").stdout

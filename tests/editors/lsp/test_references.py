@@ -9,7 +9,7 @@ from dscheck.base.source import SourceFile
 from dscheck.editors.lsp.document import analyse_document
 from dscheck.editors.lsp.names import name_at
 from dscheck.editors.lsp.references import completions, rename_spans
-from tests.support.fixtures.sweeps import one_in
+from tests.support.fixtures.tiered_cases import slow_except
 
 pytestmark = pytest.mark.second_tier
 
@@ -106,7 +106,7 @@ def test_completion_in_an_incomplete_line(client, line, typed, offered, not_offe
     assert {item["label"] for item in client.at("completion", text, typed)} & (offered | not_offered) == offered
 
 
-@pytest.mark.parametrize("path", one_in(25, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
+@pytest.mark.parametrize("path", slow_except(["radix_tempo", "turnout"], {spec.stem: (spec,) for spec in SPECS}))
 def test_every_declared_name_can_be_renamed(path):
     document = analyse_document(SourceFile.read(path))
     for symbol in (symbol for outer in document.parsed.outline for symbol in (outer, *outer.inner)):

@@ -11,7 +11,7 @@ from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.run_files import perform, require_namespaces
 from tests.support.fixtures.traced_nodes import require_tracing
 
-pytestmark = [pytest.mark.slow, pytest.mark.unsampled]
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(autouse=True)

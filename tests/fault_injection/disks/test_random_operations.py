@@ -4,6 +4,7 @@ from collections import Counter
 
 import pytest
 
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.traced_nodes import require_tracing
 from tests.support.oracles.file_operations import LOSABLE, compare
 
@@ -19,7 +20,7 @@ def test_loss_of_power_leaves_an_allowed_state(tmp_path):
 
 @pytest.mark.parametrize(
     "seeds",
-    [pytest.param(range(2, 40), marks=pytest.mark.second_tier), pytest.param(range(40, 500), marks=pytest.mark.slow)],
+    [pytest.param(range(2, 40), marks=pytest.mark.second_tier), *further_seeds(40, 460)],
 )
 def test_each_kind_of_unsynced_change_is_lost_at_least_once(tmp_path, seeds):
     assert losses_of(seeds, tmp_path).keys() == LOSABLE | {"whole", "torn"}

@@ -18,7 +18,7 @@ from tests.support.fixtures.real_servers import (
 from tests.support.fixtures.run_files import require_namespaces
 from tests.support.fixtures.traced_nodes import require_tracing
 
-pytestmark = [pytest.mark.slow, pytest.mark.unsampled]
+pytestmark = pytest.mark.exempt(reason="needs real Redis, etcd and PostgreSQL servers")
 
 SERVERS = [
     pytest.param("redis", marks=needs_redis),

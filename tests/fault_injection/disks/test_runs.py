@@ -208,7 +208,6 @@ def test_signal_leaves_no_process_although_one_is_stopped(tmp_path, target, numb
 
 
 @pytest.mark.slow
-@pytest.mark.unsampled
 @pytest.mark.parametrize(
     ("write", "seconds", "loses"),
     [

@@ -185,7 +185,6 @@ def test_own_fault_of_the_network_needs_true_time(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.unsampled
 @pytest.mark.parametrize(
     ("node", "is_suggested"),
     [(NODE, True), (f"trap : URG; {SLEEPER}", False), ("echo works; echo ready; while :; do :; done", False)],

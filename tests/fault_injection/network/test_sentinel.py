@@ -8,8 +8,7 @@ from dscheck.run_results.runs import RunOutcome
 from tests.support.fixtures.run_files import log_of, needs_linux, one_run, require_namespaces
 
 pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.unsampled,
+    pytest.mark.exempt(reason="needs real Redis servers"),
     needs_linux,
     pytest.mark.skipif(not shutil.which("redis-server"), reason="needs redis-server on the PATH"),
 ]

@@ -9,6 +9,7 @@ import dscheck
 from dscheck.fault_injection.workload.anomalies import Anomaly, anomaly_of, sentence_of
 from dscheck.fault_injection.workload.kinds.catalogue import WORKLOADS
 from dscheck.run_results.runs import InjectedFault
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.toy_store import DAMAGE, GARBAGE, NODES, STEPS, Defect, ToyStore, run_on
 
 pytestmark = pytest.mark.second_tier  # An explanation guards no pass.
@@ -59,7 +60,7 @@ def require_true(sentence, store):
     "seeds",
     [
         range(50),
-        pytest.param(range(50, 1000), marks=[pytest.mark.slow, pytest.mark.unsampled]),
+        *further_seeds(50, 950),
     ],
 )
 def test_each_sentence_is_true(tmp_path, seeds):

@@ -22,7 +22,7 @@ from tests.support.fixtures.real_servers import (
 )
 from tests.support.fixtures.run_files import needs_linux, require_namespaces, write_run_file
 
-pytestmark = [pytest.mark.slow, pytest.mark.unsampled, needs_linux]
+pytestmark = [pytest.mark.exempt(reason="needs the servers of real stores"), needs_linux]
 
 needs_psycopg = pytest.mark.skipif(not find_spec("psycopg"), reason="needs psycopg")
 needs_galera = pytest.mark.skipif(

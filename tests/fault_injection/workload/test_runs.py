@@ -101,7 +101,6 @@ def test_interrupt_keeps_the_history_and_leaves_no_command(tmp_path, endless):
 
 
 @pytest.mark.slow
-@pytest.mark.unsampled
 @pytest.mark.parametrize(("bug", "code"), [("", 0), ("1", 1)])
 def test_example_is_rejected_only_with_its_bug(tmp_path, monkeypatch, capsys, bug, code):
     require_namespaces()

@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 import dscheck
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import (
     FEATURE_SETS,
     clocks,
@@ -142,9 +142,7 @@ def test_contrast_names_the_step_that_computes_another_time(repair, step):
     assert run.contrast.differences[0].step == step
 
 
-@pytest.mark.parametrize(
-    "seeds", [pytest.param(range(2), marks=pytest.mark.second_tier), *slow_blocks(range(2, 122), 30)]
-)
+@pytest.mark.parametrize("seeds", [pytest.param(range(2), marks=pytest.mark.second_tier), *further_seeds(2, 30)])
 @pytest.mark.parametrize("family", GENERATORS)
 def test_claims_about_generated_specs(family, seeds):
     assert sum(claims_about(GENERATORS[family](seed)).total() for seed in seeds)

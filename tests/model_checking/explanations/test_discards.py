@@ -16,7 +16,7 @@ from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.report.text.counterexample_as_text import counterexample_as_text
 from dscheck.results.counterexample import match_messages
 from dscheck.results.run_as_diagram import diagram_of
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import Features, random_spec, random_timed_spec
 from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.oracles.agreement import system_of
@@ -51,7 +51,7 @@ def compare_with_states(system, run):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(fast=6, slow=100))
+@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 50)])
 @pytest.mark.parametrize(
     "generate", [lambda seed: random_spec(seed, FAULTY), random_timed_spec], ids=["plain", "timed"]
 )

@@ -16,6 +16,7 @@ from dscheck.model_checking.model.lowering.context import TRUE
 from dscheck.model_checking.model.plans import plans_of
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
 from dscheck.model_checking.semantics.step import rule_transitions
+from tests.support.fixtures.sweeps import further_range
 
 pytestmark = pytest.mark.second_tier
 
@@ -92,7 +93,9 @@ def with_and_without_guard(random):
     return system, replace(system, rules=(replace(system.rules[0], guard=TRUE), *system.rules[1:]))
 
 
-@pytest.mark.parametrize("first", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(60, 900, 60))])
+@pytest.mark.parametrize(
+    "first", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(60, 60)[::60])]
+)
 def test_the_guard_predicts_the_body(first):
     for seed in range(first, first + 60):
         random = Random(seed)

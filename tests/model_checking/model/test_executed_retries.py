@@ -11,7 +11,7 @@ from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.semantics.normalise import normalise
 from dscheck.model_checking.semantics.step import initial_states, transitions
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators.relaying_protocols import HUGE_CAPACITY, relaying_protocol
 from tests.support.oracles.agreement import system_of, valuation
@@ -65,7 +65,8 @@ def compare(seed):
     return [*shown, "futile retry"] if expected.has_futile_retry else shown
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(420), 20))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(0, 20)])
 def test_deadlocks_agree_with_executed_retries(seeds, record_property):
     shown = Counter(fact for seed in seeds for fact in compare(seed))
     record_property("protocols", dict(shown))

@@ -7,7 +7,7 @@ from dscheck.base.source import SourceFile
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.model_checking.engines.strategy import explore_system
 from tests.support.fixtures.parsing import parse_text
-from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, further_seeds
 from tests.support.generators.functions import INPUTS, random_function
 from tests.support.generators.protocols.computation import random_computation_spec
 from tests.support.oracles.agreement import agrees_with_oracle, system_of
@@ -27,13 +27,14 @@ def agrees(seed):
     return agrees_with_oracle(random_computation_spec(seed), 150, SEARCHES)
 
 
-@pytest.mark.parametrize("seeds", [few(range(3)), *slow_blocks(range(3, 503), 20)])
+@pytest.mark.parametrize("seeds", [few(range(3)), *further_seeds(3, 20)])
 def test_protocols_agree_with_the_oracle(seeds):
     assert_exercised(agrees, seeds, witness=0)
 
 
 @needs_tlc
-@pytest.mark.parametrize("seeds", slow_blocks(range(100), 5))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(0, 5)])
 def test_protocols_agree_with_tlc(seeds, tmp_path):
     def is_compared(seed):
         text = random_computation_spec(seed) + "invariant unbreakable: true\ncheck all: expect violates unbreakable\n"
@@ -102,6 +103,6 @@ process Caller:
 final: true"""
 
 
-@pytest.mark.parametrize("seeds", [few(range(10)), *slow_blocks(range(10, 1010), 100)])
+@pytest.mark.parametrize("seeds", [few(range(10)), *further_seeds(10, 100)])
 def test_functions_agree_with_python(seeds):
     assert_exercised(agrees_with_python, seeds, witness=0)

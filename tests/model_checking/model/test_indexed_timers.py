@@ -8,6 +8,7 @@ from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.pipeline import check_text
 from dscheck.results.run_as_diagram import diagram_of
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols.indexed_timers import random_indexed_spec
 from tests.support.generators.protocols.timed import random_timed_spec, with_indexed_timers
 from tests.support.oracles.agreement import system_of
@@ -29,7 +30,7 @@ def verdicts(result):
 @pytest.mark.second_tier
 @pytest.mark.parametrize("liveness", [False, True])
 @pytest.mark.parametrize("pair_of", [with_constant_indices, random_indexed_spec])
-@pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 250), marks=pytest.mark.slow)], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 250)])
 def test_entries_behave_like_single_timers(seeds, pair_of, liveness):
     compared = 0
     for seed in seeds:

@@ -6,6 +6,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.model_checking.pipeline import check_text
 from dscheck.results.verdict import Outcome
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.protocols.clock_cycles import protocol_comparing_stored_times
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.clock_liveness import compare_many
@@ -71,7 +72,8 @@ def test_clock_readings_and_deadlines_are_refused(claim):
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
-    ("first_seed", "count"), [(1, 5), *(pytest.param(seed, 20, marks=pytest.mark.slow) for seed in range(6, 500, 25))]
+    ("first_seed", "count"),
+    [(1, 5), *(pytest.param(seed, 20, marks=pytest.mark.slow) for seed in further_range(6, 25)[::25])],
 )
 def test_verdicts_agree_with_brute_force(first_seed, count):
     counts = compare_many(count, first_seed, protocol_comparing_stored_times)

@@ -13,7 +13,7 @@ from dscheck.language.formatting.formatter import format_spec
 from dscheck.model_checking.engines.growth import growth_of
 from dscheck.model_checking.pipeline.files import check_text
 from tests.support.fixtures.manual import ROOT
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.lease_logs import log_line
 from tests.support.generators.protocols import EVERYTHING, random_spec
 from tests.support.generators.protocols.partitions import with_dropping_cuts
@@ -230,7 +230,7 @@ check all: N = every expect holds
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=100))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
 def test_generated_protocols_agree_with_the_oracle(seeds):
     texts = with_dropping_cuts(lambda seed: random_spec(seed, EVERYTHING), 10 * seeds[0])
     for text in islice(texts, len(seeds)):

@@ -23,6 +23,7 @@ from dscheck.results.run_as_diagram import diagram_of
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.native import same
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.protocols.clocks import faulty_protocol, random_protocol, spec_of
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.interpreter.clocks import TooLarge, reached_goals
@@ -69,7 +70,7 @@ def compare_with_brute_force(protocol, seed, max_states):
 @pytest.mark.parametrize("generate", [random_protocol, faulty_protocol])
 @pytest.mark.parametrize(
     ("first_seed", "max_states", "wanted"),
-    [(0, 2_000, 2), *(pytest.param(seed, 15_000, 10, marks=pytest.mark.slow) for seed in range(0, 2000, 20))],
+    [(0, 2_000, 2), *(pytest.param(seed, 15_000, 10, marks=pytest.mark.slow) for seed in further_range(0, 20)[::20])],
 )
 def test_verdicts_agree_with_brute_force(generate, first_seed, max_states, wanted):
     seeds = range(first_seed, first_seed + 400)

@@ -63,7 +63,6 @@ def test_a_timeout_while_encoding_a_puzzle_gives_unknown(lines):
 
 
 @pytest.mark.slow
-@pytest.mark.unsampled  # the first claim must be solved within the timeout
 def test_a_timeout_while_encoding_a_claim_gives_unknown():
     solved, claim = evaluate_lines(f"solve messages\nexpect forall {MANY}: true or L(p) > 0", 3).claims
     assert solved.met

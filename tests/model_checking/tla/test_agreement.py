@@ -13,7 +13,6 @@ from tests.support.oracles.tlc import assert_confirmed, cross_checked, generated
 
 pytestmark = [pytest.mark.second_tier, needs_tlc]
 
-LARGE = 3_000  # reduced states. TLC has no reductions, and may take minutes for more.
 SAMPLE = {"lamport_mutex:two", "paxos:remembers_its_promise", "byzantine_generals:three", "names", "control_flow"}
 
 
@@ -45,10 +44,7 @@ CASES.append(ROOT / "tests/cases/timed/paused_predicate.dsc")
 
 
 def _sampled(value, name):
-    marks = [] if name in SAMPLE else [pytest.mark.slow]
-    if SHIPPED.get(name, 0) > LARGE:
-        marks.append(pytest.mark.unsampled)
-    return pytest.param(value, id=name, marks=marks)
+    return pytest.param(value, id=name, marks=() if name in SAMPLE else pytest.mark.slow)
 
 
 @pytest.mark.parametrize("name", [_sampled(name, name) for name in sorted(set(SHIPPED) - _unconfirmed())])

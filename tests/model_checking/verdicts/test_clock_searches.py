@@ -17,6 +17,7 @@ from dscheck.model_checking.verdicts import clock_searches
 from dscheck.model_checking.verdicts.timed_runs import doubt_about_fairness
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.clock_liveness import compare_many
@@ -274,7 +275,8 @@ def test_generous_deadline_keeps_the_warnings(claim, is_vacuous, monkeypatch):
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
-    ("first_seed", "wanted"), [(0, 6), *(pytest.param(seed, 20, marks=pytest.mark.slow) for seed in range(0, 1000, 20))]
+    ("first_seed", "wanted"),
+    [(0, 6), *(pytest.param(seed, 20, marks=pytest.mark.slow) for seed in further_range(0, 20)[::20])],
 )
 def test_liveness_and_deadlines_agree_with_brute_force(first_seed, wanted):
     counts = compare_many(wanted, first_seed)

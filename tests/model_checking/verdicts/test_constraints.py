@@ -8,6 +8,7 @@ from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.model.constraints import constrained
 from dscheck.model_checking.verdicts.counterexamples import counterexample_of
 from dscheck.model_checking.verdicts.expectations import after_pruning
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import FEATURE_SETS
 from tests.support.generators.protocols.specs import random_constrained_spec
 from tests.support.oracles import interpreter as oracle
@@ -86,7 +87,7 @@ def test_tlc_agrees(tmp_path):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(6), pytest.param(range(6, 90), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 85)])
 def test_the_oracle_agrees(seeds):
     pruned = 0
     for seed in seeds:

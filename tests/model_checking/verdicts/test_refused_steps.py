@@ -16,7 +16,7 @@ from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.model_checking.verdicts.scenarios.possible_steps import can_denote_step, is_impossible
 from dscheck.model_checking.verdicts.scenarios.step_patterns import Fit, StepMatcher
 from tests.support.fixtures.manual import ROOT
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import EVERYTHING, FEATURE_SETS, random_spec
 from tests.support.generators.protocols.tallies import random_tally_spec
 from tests.support.oracles.agreement import system_of
@@ -157,14 +157,14 @@ def test_a_parameter_outside_a_range_that_settings_can_change_is_vacuous(values)
     ]
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=150))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
 def test_every_printed_label_denotes_its_step(seeds):
     for seed in seeds:
         features = [*FEATURE_SETS.values(), replace(EVERYTHING, quorums=True)]
         assert_labels_denote_their_steps(system_of(random_spec(seed, features[seed % len(features)])), seed)
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_every_label_of_a_quorum_of_ordinary_messages_denotes_its_step(seeds):
     for seed in seeds:
         assert_labels_denote_their_steps(system_of(random_tally_spec(seed)), seed)

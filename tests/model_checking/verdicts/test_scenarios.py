@@ -11,6 +11,7 @@ from dscheck.explorer.saving import export_run
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.report.formats import FORMATS, render_report
 from dscheck.results.links import RunLink
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
 
 LOCK = """protocol Lock
@@ -150,7 +151,7 @@ def test_an_explorer_run_is_saved_with_its_initial_state():
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(6), pytest.param(range(6, 50), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 45)])
 def test_generated_counterexamples_replay(seeds):
     for seed in seeds:
         text = random_spec(seed, list(FEATURE_SETS.values())[seed % len(FEATURE_SETS)])

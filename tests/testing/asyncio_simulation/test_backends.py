@@ -20,7 +20,7 @@ redis = pytest.importorskip("redis.asyncio")
 uvicorn = pytest.importorskip("uvicorn")
 pytestmark = pytest.mark.slow
 HAS_ANYIO_POOL = tuple(map(int, version("anyio").split(".")[:2])) >= (4, 17)
-RUNS = pytest.mark.parametrize("runs", [50, pytest.param(2_000, marks=pytest.mark.unsampled)])
+RUNS = pytest.mark.parametrize("runs", [50, 2_000])
 
 
 def serve(world, app, **options):
@@ -216,6 +216,7 @@ async def abandoned_job_keeps_its_token():
         abandoned_job_keeps_its_token,
     ],
 )
+@pytest.mark.in_ci  # A release of anyio can outdate the stand-in for its threads.
 def test_anyio_jobs_behave_as_on_a_real_loop(program):
     assert simulated_results(program) == {asyncio.run(program())}
 

@@ -97,7 +97,6 @@ def test_a_client_that_has_gone_pops_nothing(saq):
 JOB_OPTIONS = {"until": 10, "delay": 0.1, "pause": 1}
 
 
-@pytest.mark.unsampled  # takes minutes
 @pytest.mark.parametrize(("seeds", "failing"), [(1, 1), (5, 4)])
 def test_saq_runs_a_healthy_job_twice(saq, seeds, failing):
     assert len(seeds_that_fail(partial(jobs, saq), "invariant", 280, seeds, **JOB_OPTIONS)) >= failing
@@ -159,7 +158,6 @@ def election(raftos, world):
 ELECTION_OPTIONS = {"spec": RAFT, "hidden": ["campaign"], "until": 6, "delay": 0.1, "pause": 1}
 
 
-@pytest.mark.unsampled  # takes minutes
 def test_raftos_votes_twice_in_a_term(raftos):
     scenario = partial(election, raftos)
     assert len(seeds_that_fail(scenario, "vote == none", 2_500, samples=2_000, **ELECTION_OPTIONS)) >= 4

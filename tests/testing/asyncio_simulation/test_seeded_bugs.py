@@ -64,7 +64,6 @@ def test_nine_of_ten_seeds_find_the_bug(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SYSTEMS)
-@pytest.mark.unsampled  # takes minutes
 def test_no_false_alarm_in_ten_thousand_runs(name):
     system, options, _ = SYSTEMS[name]
     assert dscheck.assert_explored(partial(system, False), samples=10_000, **options).runs > 10_000

@@ -5,7 +5,7 @@ from itertools import permutations, product
 
 import pytest
 
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.fixtures.versioned_writes import (
     A1,
@@ -89,7 +89,7 @@ def can_be_completed(events):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(10), *slow_blocks(range(10, 600), 100)])
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 100)])
 def test_gaps_are_accepted_exactly_if_some_contexts_fit(seeds):
     for seed in seeds:
         events = random_store(random.Random(seed))

@@ -6,7 +6,7 @@ import random
 import pytest
 
 import dscheck
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.versioned_writes import (
     A1,
     B1,
@@ -25,7 +25,7 @@ from tests.support.oracles.versions import broken_rule, mutate, random_trace
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(3), *slow_blocks(range(3, 200), 25)])
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 25)])
 def test_a_trace_that_breaks_a_rule_gets_no_plain_acceptance(seeds):
     for seed in seeds:
         rng = random.Random(seed)

@@ -6,7 +6,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.message_records import header, recv, send
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.oracles.retransmissions import has_valid_assignment, random_trace
 
 # After an ambiguous delivery, vector clocks may disagree about an event without one; see `checks.causality`.
@@ -32,7 +32,7 @@ def test_verdict_agrees_with_enumeration():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", slow_blocks(range(10, 1500), 149))
+@pytest.mark.parametrize("seeds", [range(10, 24), *further_seeds(10, 149)])
 def test_verdict_agrees_with_enumeration_on_many_traces(seeds):
     compare(seeds)
 

@@ -11,6 +11,7 @@ from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.wording.facts import with_facts
+from tests.support.fixtures.sweeps import further_seeds
 
 HEADERS = [{}, {}, {"order": "total"}, {"gaps": True}, {"clock": {"skew": 1}}]
 
@@ -51,7 +52,7 @@ def random_trace(rng):
     return with_facts(trace, Fact.LOGGED_CRASHES) if rng.random() < 0.3 else trace
 
 
-@pytest.mark.parametrize("seeds", [range(500), pytest.param(range(500, 10_000), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(500), *further_seeds(500, 9500)])
 def test_bulk_check_changes_no_finding(seeds, monkeypatch):
     traces = [random_trace(Random(seed)) for seed in seeds]
     in_bulk = list(map(mutual_exclusion.check, traces))

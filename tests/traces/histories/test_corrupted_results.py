@@ -11,6 +11,7 @@ from dscheck.traces.checks.evidence import require_evidence
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import MODELS
 from tests.support.fixtures.history_traces import check, sequential_trace
+from tests.support.fixtures.sweeps import further_seeds
 
 pytestmark = pytest.mark.second_tier
 
@@ -138,7 +139,7 @@ def finding_for(calls, model):
     return finding
 
 
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 200), marks=pytest.mark.slow)], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 200)])
 @pytest.mark.parametrize("model", MODELS)
 def test_one_corrupted_result_is_never_accepted(model, seeds):
     for seed in seeds:

@@ -10,6 +10,7 @@ from dscheck.traces.histories.linearizability.data_independence import shapes_of
 from dscheck.traces.histories.models.registers import KEY_VALUE_STORE, Cell
 from dscheck.traces.options import UNSET, VerifyOptions
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.sweeps import further_seeds
 
 VALUES = [
     None,
@@ -54,7 +55,7 @@ def interpretation(trace, options):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(200), pytest.param(range(200, 3000), marks=pytest.mark.slow)], ids=len)
+@pytest.mark.parametrize("seeds", [range(200), *further_seeds(200, 2800)], ids=len)
 def test_shapes_preserve_calls_counts_and_omissions(seeds, monkeypatch):
     for seed in seeds:
         rng = Random(seed)

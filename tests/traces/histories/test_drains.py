@@ -10,6 +10,7 @@ import pytest
 
 from dscheck.traces.finding import TraceOutcome
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.unique_histories import corrupted, unique_lines
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
@@ -63,7 +64,7 @@ def has_order(lines):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 1500), marks=pytest.mark.slow)], ids=len)
+@pytest.mark.parametrize("seeds", [range(25), *further_seeds(25, 1500)], ids=len)
 def test_drains_agree_with_brute_force(seeds):
     outcomes = Counter()
     for seed in seeds:

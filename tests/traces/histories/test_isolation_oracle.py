@@ -13,6 +13,7 @@ from dscheck.traces.checks import dependency_graph
 from dscheck.traces.histories.isolation import levels, order_repair, pruning, verdicts, visibility
 from dscheck.traces.options import ISOLATION_LEVELS, VerifyOptions
 from tests.support.fixtures.history_traces import history_trace
+from tests.support.fixtures.sweeps import further_seeds
 
 RC, RA, CAUSAL, SI, SERIALIZABLE, STRICT = ISOLATION_LEVELS
 
@@ -227,7 +228,7 @@ def levels_of(transactions, level, **options):
 
 
 def sweep(quick, total):
-    return pytest.mark.parametrize("seeds", [range(quick), pytest.param(range(quick, total), marks=pytest.mark.slow)])
+    return pytest.mark.parametrize("seeds", [range(quick), *further_seeds(quick, total - quick)])
 
 
 def compare(seeds, history, **options):

@@ -22,6 +22,7 @@ from dscheck.traces.logs.syntax import bulk_reading
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.verification.runner import verification
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.simulated_histories import simulated_lines, simulated_trace
 from tests.support.oracles.operation_pairing import checked_history
 
@@ -32,8 +33,8 @@ INITIAL_VALUES = {"register": 1, "cas-register": "", "kv": 2, "lock": True, "cou
 
 
 def seeds(few, many):
-    parameters = [range(few), pytest.param(range(few, many), marks=pytest.mark.slow)]
-    return pytest.mark.parametrize("seeds", parameters, ids=["few", "many"])
+    parameters = [range(few), *further_seeds(few, many - few)]
+    return pytest.mark.parametrize("seeds", parameters)
 
 
 def parts_of(trace, model, initial=None):

@@ -14,9 +14,10 @@ from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.unique_histories import MODELS, UPDATES, corrupted, is_linearizable, unique_lines
 
-SEEDS = [range(40), pytest.param(range(40, 2000), marks=pytest.mark.slow)]
+SEEDS = [range(40), *further_seeds(40, 2000)]
 
 
 def only_partition(kind, lines):
@@ -71,7 +72,7 @@ def test_special_case_agrees_with_brute_force(kind, seeds):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(15), pytest.param(range(15, 600), marks=pytest.mark.slow)], ids=len)
+@pytest.mark.parametrize("seeds", [range(15), *further_seeds(15, 590)], ids=len)
 @pytest.mark.parametrize("kind", ["queue", "stack", "string"])
 def test_special_case_agrees_with_search_on_prefixes(kind, seeds):
     for seed in seeds:

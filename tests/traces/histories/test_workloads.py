@@ -19,6 +19,7 @@ from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.verification.runner.verification import verify
 from tests.support.fixtures.history_notation import history
 from tests.support.fixtures.history_traces import history_trace
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import one_healthy
 
 TRANSFER = ("transfer", {"from": 0, "to": 1, "amount": 3})
@@ -264,7 +265,7 @@ def _is_in_bounds(read, updates, is_fresh):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(30), pytest.param(range(30, 2000), marks=pytest.mark.slow)], ids=len)
+@pytest.mark.parametrize("seeds", [range(30), *further_seeds(30, 2000)], ids=len)
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_workload_agrees_with_its_rules(workload, seeds):
     options = VerifyOptions(workload=workload, initial=10 if workload.startswith("bank") else None)

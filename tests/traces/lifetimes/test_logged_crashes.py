@@ -11,6 +11,7 @@ import dscheck
 from dscheck.cli.convert import convert
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
 from tests.support.fixtures.lifetime_events import FIELDS, RULES
+from tests.support.fixtures.sweeps import further_range
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.rule_logs import verified_files
 
@@ -83,7 +84,9 @@ def test_crash_counts_from_the_last_line_of_its_process(tmp_path, steps, outcome
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seed", [*range(10), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(10, 300))])
+@pytest.mark.parametrize(
+    "seed", [*range(10), *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(10, 50))]
+)
 def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp_path, seed):
     random = Random(seed)
     takes, gives_up = random.choice([("wins", "yields"), ("enters", "leaves")])

@@ -9,7 +9,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.rules.evaluating import trees
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.oracles.rule_formulas import SECOND, Formulas, generated_trace, interleavings, truths
 
 MAX_ORDERS = 200
@@ -43,7 +43,7 @@ def compare(seed: int, folder: Path, formula: tuple[str, str] | None = None) -> 
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(40), *slow_blocks(range(40, 3200), 632)], ids=len)
+@pytest.mark.parametrize("seeds", [range(40), *further_seeds(40, 632)], ids=len)
 def test_verdicts_agree_with_all_interleavings(seeds: range, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     outcomes: Counter[str] = Counter()
     for seed in seeds:

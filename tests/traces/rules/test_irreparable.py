@@ -8,7 +8,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.finding import IRREPARABLE
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.oracles.rule_formulas import Formulas, generated_trace, truths
 from tests.support.rule_logs import verified
 
@@ -146,7 +146,7 @@ def compare(seed: int, folder: Path) -> str:
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(40), *slow_blocks(range(40, 3040), 600)], ids=len)
+@pytest.mark.parametrize("seeds", [range(40), *further_seeds(40, 600)], ids=len)
 def test_marked_violations_remain_in_random_extensions(seeds, tmp_path):
     outcomes = Counter(compare(seed, tmp_path) for seed in seeds)
     print(outcomes)

@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_range
 from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.raft_logs import Cluster
 
@@ -72,7 +73,7 @@ def test_logs_of_the_example(tmp_path, rules, name, expected):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 12))])
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(1, 5))])
 @pytest.mark.parametrize("is_verbose", [False, True])
 def test_correct_cluster_is_accepted(tmp_path, seed, is_verbose):
     log = "".join(Cluster(seed, size, is_verbose=is_verbose).run(3000) for size in (3, 4, 5, 7))

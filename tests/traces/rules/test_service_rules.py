@@ -233,7 +233,6 @@ def test_shipped_logs_have_their_verdicts(problem):
 
 
 @pytest.mark.slow
-@pytest.mark.unsampled
 @pytest.mark.parametrize("problem", BUGS)
 def test_new_runs_of_the_program_have_the_same_verdicts(tmp_path, problem):
     for name, flags in (("healthy", ()), ("faulty", ("--bug",))):

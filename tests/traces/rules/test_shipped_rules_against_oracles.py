@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 from tests.support.fixtures.manual import ROOT
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.damaged_logs import PROTOCOLS, generated, written
 from tests.support.oracles.rule_files import violated
 from tests.support.oracles.rule_files.comparison import assert_formulas_agree, assert_verdicts_agree
@@ -150,7 +150,8 @@ def test_verify_agrees_on_a_rare_log(tmp_path, protocol, text, expected):
 
 
 @pytest.mark.usefixtures("quick_rules")
-@pytest.mark.parametrize("seeds", slow_blocks(SEEDS, 50))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(12), *further_seeds(0, 50)])
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_verify_agrees_on_many_logs(tmp_path, protocol, seeds):
     logs = [generated(protocol, seed) for seed in seeds]

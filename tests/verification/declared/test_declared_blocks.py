@@ -21,6 +21,7 @@ from dscheck.traces.logs.templates.reader import RuleReader
 from dscheck.verification.declared.fields import read_rule_file
 from dscheck.verification.declared.translation import Translator
 from dscheck.verification.declared.views import DeclaredRun
+from tests.support.fixtures.sweeps import further_seeds
 
 LINES = 300
 LAYOUTS = [
@@ -73,7 +74,7 @@ SEEDS = [
     range(len(LAYOUTS)),
     pytest.param(range(28, 35), marks=pytest.mark.second_tier),
     pytest.param(range(35, 42), marks=pytest.mark.slow),
-    *(pytest.param(range(start, start + 50), marks=pytest.mark.slow) for start in range(100, 300, 50)),
+    *further_seeds(100, 50),
 ]
 
 

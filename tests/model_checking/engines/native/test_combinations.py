@@ -20,7 +20,8 @@ from tests.support.fixtures.native import (
     system_of,
     without_graph,
 )
-from tests.support.fixtures.sweeps import one_in
+from tests.support.fixtures.sweeps import further_range
+from tests.support.fixtures.tiered_cases import slow_except
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
 
 pytestmark = pytest.mark.second_tier
@@ -160,7 +161,17 @@ def lengths(result):
     return {name: violation.length for name, violation in result.violations.items()}
 
 
-@pytest.mark.parametrize("setup", one_in(3, [(setup,) for setup in SETUPS], map(str, SETUPS)))
+QUICK_SETUPS = [
+    Setup("plain", 1, is_resumed=False),
+    Setup("plain", 3, is_resumed=False),
+    Setup("compact", 3, is_resumed=False),
+    Setup("compact", 3, is_resumed=True),
+    Setup("disk", 3, is_resumed=True),
+    Setup("cluster", 3, is_resumed=False),
+]
+
+
+@pytest.mark.parametrize("setup", slow_except(list(map(str, QUICK_SETUPS)), {str(setup): (setup,) for setup in SETUPS}))
 def test_states_are_widened_during_the_search(setup, tmp_path):
     system = system_of(WIDENING)
     result = search(system, setup, "none", tmp_path)
@@ -215,7 +226,7 @@ def test_all_reductions(name, setups, tmp_path):
 
 
 @pytest.mark.parametrize("features", FEATURE_SETS)
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 40))])
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(1, 5))])
 def test_generated_specs(features, seed, tmp_path):
     agree_in_random_setups(system_of(random_spec(seed, FEATURE_SETS[features])), f"{features}{seed}", tmp_path)
 

@@ -21,8 +21,8 @@ from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.verdicts.counterexamples import counterexample_of
 from dscheck.model_checking.verdicts.expectations import awaited
 from tests.support.fixtures.native import LIMITS, SYSTEMS, checks_of_specs, lowered, same, shallow
-from tests.support.fixtures.sweeps import one_in
 from tests.support.fixtures.systems import ricart_agrawala
+from tests.support.fixtures.tiered_cases import slow_except
 from tests.support.fixtures.unusual_systems import ZOO
 
 pytestmark = pytest.mark.second_tier
@@ -59,8 +59,11 @@ def test_results_agree_with_the_reference(name: str, way: NativeOptions) -> None
 
 
 def checks() -> list[Any]:
-    """Most are left to `-m slow`."""
-    return one_in(40, checks_of_specs(), (f"{path.stem}-{name}" for path, name in checks_of_specs()))
+    quick = (
+        "consensus-two", "lost_update-locked_crash", "majority_lease-hasty_restart", "partition_failover-waiting",
+        "paxos-keeps_to_its_own", "radix_tempo-majority_paths", "turnout-one_more", "version_vectors-truncated",
+    )  # fmt: skip
+    return slow_except(quick, {f"{path.stem}-{name}": (path, name) for path, name in checks_of_specs()})
 
 
 @pytest.mark.parametrize(("path", "name"), checks())

@@ -21,7 +21,7 @@ from dscheck.model_checking.model.system import Definition, System
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.semantics.replay import replay
 from tests.support.fixtures.native import LIMITS, ROOT, SYSTEMS, same, system_of
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.systems import ricart_agrawala
 from tests.support.generators.nested_specs import nested_protocol
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
@@ -131,7 +131,8 @@ def test_generated_protocols(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", FEATURE_SETS)
-@pytest.mark.parametrize("seeds", slow_blocks(range(20_000, 20_200), 40))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(20_000, 20_004), *further_seeds(20_000, 40)])
 def test_hundreds_of_generated_protocols(name, seeds):
     assert generated((random_spec(seed, FEATURE_SETS[name]) for seed in seeds), 3_000) > 0
 

@@ -25,7 +25,7 @@ from dscheck.model_checking.verdicts.counterexamples import counterexample_of
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.native import system_of
 from tests.support.fixtures.semantics_cases import CASES, systems_of
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec
 from tests.support.oracles.runtime_library import MODELS, RUNTIME, WARNINGS
 
@@ -88,7 +88,7 @@ def test_semantics_cases(path: Path) -> None:
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", FEATURE_SETS)
-@pytest.mark.parametrize("seeds", [range(5), *slow_blocks(range(5_000, 5_200), 50)])
+@pytest.mark.parametrize("seeds", [range(5), *further_seeds(5_000, 50)])
 def test_generated_specs(name: str, seeds: range) -> None:
     compared = 0
     for seed in seeds:

@@ -388,6 +388,7 @@ def test_parts_of_another_search_are_refused(runtime: Runtime) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.in_ci
 @pytest.mark.parametrize(("sanitizers", "workers"), [("address,undefined", ["3"]), ("thread", ["2"])])
 def test_sanitizers(tmp_path: Path, sanitizers: str, workers: list[str]) -> None:
     program = tmp_path / "drive"

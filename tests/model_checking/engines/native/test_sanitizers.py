@@ -70,13 +70,14 @@ LARGE = "(test_combinations and slow) or (layout_grows and neighbours) or cache_
 
 @pytest.mark.slow
 @pytest.mark.skipif(shutil.which("gcc") is None, reason="there is no gcc")
-@pytest.mark.parametrize("size", [f"not ({LARGE})", LARGE], ids=["small", "large"])
+@pytest.mark.parametrize(
+    "size", [pytest.param(f"not ({LARGE})", marks=pytest.mark.in_ci), LARGE], ids=["small", "large"]
+)
 @pytest.mark.parametrize(
     ("sanitizers", "preloaded", "selected"),
     [("address,undefined", "libasan.so", SELECTED), ("thread", "libtsan.so", f"({SELECTED}) and ({THREADED})")],
     ids=["memory", "threads"],
 )
-@pytest.mark.unsampled  # takes minutes
 def test_the_runtime_is_clean(sanitizers, preloaded, selected, size, tmp_path):
     library = tmp_path / "runtime.so"
     flags = [

@@ -15,7 +15,7 @@ from dscheck.model_checking.engines.strategy import explore_system, restarts
 from dscheck.model_checking.engines.strategy.pacing import AutoReductions
 from dscheck.model_checking.engines.zone_merging import ZoneMerging
 from tests.support.fixtures.native import system_of
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
 from tests.support.oracles.runtime_library import ROOT
@@ -218,7 +218,7 @@ def test_workers_share_dead_messages_and_symmetry(name, searches):
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", FEATURE_SETS)
 @pytest.mark.parametrize("generate", [random_spec, random_liveness_spec])
-@pytest.mark.parametrize("seeds", [range(2), *slow_blocks(range(7_000, 7_040), 40)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(7_000, 40)])
 def test_generated_specs(name, generate, seeds, searches):
     for seed in seeds:
         system = system_of(generate(seed, FEATURE_SETS[name]))

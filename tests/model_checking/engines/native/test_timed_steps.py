@@ -20,6 +20,7 @@ from dscheck.model_checking.model.real_time import ZONE
 from dscheck.model_checking.model.system import Property
 from dscheck.model_checking.search.queries import queries_of
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import clocks
 from tests.support.generators.protocols.timed import random_timed_spec
 from tests.support.oracles.unreduced_search import lengths, systems
@@ -159,7 +160,7 @@ def test_two_workers_agree_with_unmarked_steps(name, depth):
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds",
-    [range(6), *(pytest.param(range(n, n + 100), marks=pytest.mark.slow, id=f"many-{n}") for n in range(6, 1006, 100))],
+    [range(6), *further_seeds(6, 100)],
 )
 def test_generated_protocols_agree_with_unmarked_steps(seeds):
     compared = 0

@@ -15,7 +15,7 @@ from dscheck.model_checking.model.constraints import constrained
 from dscheck.model_checking.model.expressions import Apply, Bound, Read
 from dscheck.model_checking.model.lowering.context import BOOL, conjunction, negation
 from dscheck.model_checking.semantics.replay import replay
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.broadcast_votes import broadcast_votes
 from tests.support.oracles.unreduced_search import lengths, systems
 from tests.support.oracles.unreduced_votes import few_samples
@@ -127,6 +127,6 @@ def compare_seed(seed):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(7, 700, size=14))
+@pytest.mark.parametrize("seeds", [range(7), *further_seeds(7, 14)])
 def test_masks_keep_all_counts_of_generated_protocols(seeds):
     assert sum(map(compare_seed, seeds)) > 0

@@ -249,7 +249,6 @@ def changed(text):
     [*(SPECS / f"{name}.dsc" for name in PROVED), *(PROTOCOLS / f"{name}.dsc" for name in MUTATED)],
     ids=lambda path: path.stem,
 )
-@pytest.mark.unsampled  # takes minutes
 def test_seeded_bug_is_never_proved(path, run_check, tmp_path, monkeypatch, record_property):
     """The correct protocol's invariants are offered for each mutant that a search of up to four processes refutes."""
     certificate, bugs = tmp_path / "spec.proofs.json", Counter()

@@ -26,7 +26,7 @@ from dscheck.model_checking.model.lowering.context import Lowering
 from dscheck.model_checking.model.plans import plans_of
 from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.model_checking.semantics.step import initial_states, transitions
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import Features, random_spec
 
 pytestmark = pytest.mark.second_tier
@@ -341,7 +341,7 @@ def translatable_part(text):
     return text
 
 
-@pytest.mark.parametrize("seeds", [range(5), *slow_blocks(range(150), 30)])
+@pytest.mark.parametrize("seeds", [range(5), *further_seeds(0, 30)])
 def test_generated_protocols(seeds):
     is_thorough = len(seeds) > 10
     assert sum(compared(translatable_part(generated(seed)), 30, thorough=is_thorough) for seed in seeds) > 0
@@ -441,6 +441,6 @@ def arithmetic_spec(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", slow_blocks(range(200), 10))
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(0, 10)])
 def test_generated_arithmetic(seeds):
     assert sum(compared(arithmetic_spec(seed), 30, thorough=True) for seed in seeds) > 0

@@ -7,6 +7,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.protocols import EVERYTHING, Features, random_markov_spec
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.interpreter.markov import max_probability, min_cost
@@ -37,7 +38,7 @@ def solved_specs(first_seed):
     ("first_seed", "specs"),
     [
         pytest.param(0, 2, id="few"),
-        *(pytest.param(seed, 5, id=f"many-{seed}", marks=pytest.mark.slow) for seed in range(1_000, 1_200, 20)),
+        *(pytest.param(seed, 5, id=f"many-{seed}", marks=pytest.mark.slow) for seed in further_range(1_000, 20)[::20]),
     ],
 )
 def test_all_methods_agree(first_seed, specs):

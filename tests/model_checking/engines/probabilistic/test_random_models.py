@@ -11,6 +11,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
+from tests.support.fixtures.sweeps import further_seeds
 
 pytestmark = pytest.mark.second_tier
 
@@ -111,7 +112,7 @@ def by_enumeration(actions):
     return (min(probabilities), most_likely), (min(costs), inf if is_unbounded else max(costs))
 
 
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 200), marks=pytest.mark.slow)], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 200)])
 def test_fractions_are_exact_and_bounds_enclose_them(seeds):
     finite = 0
     for seed in seeds:

@@ -12,10 +12,9 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 
 pytestmark = pytest.mark.slow
-MODELS = 200
 SPEC = """protocol Random
 message M
 network: capacity 1 drop
@@ -86,7 +85,7 @@ def by_storm(stormpy, path, goal):
     return [result.get_value(model.initial_states[0]) for result in results]
 
 
-@pytest.mark.parametrize("seeds", slow_blocks(range(MODELS), 20))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(0, 20)])
 def test_storm_agrees(tmp_path, seeds):
     stormpy = pytest.importorskip("stormpy", minversion="2")
     path = tmp_path / "random.prism"

@@ -9,7 +9,7 @@ from dscheck.model_checking.engines.reductions.dead_messages import inboxes_of
 from dscheck.model_checking.engines.reductions.idle_deliveries import IdleDeliveries
 from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.domains import Int
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.ballot_polls import BALLOTS, Ballot, poll
 from tests.support.oracles.unreduced_polls import compare_seeds
 from tests.support.oracles.unreduced_search import compared, systems, unfiltered_guesses
@@ -73,7 +73,7 @@ def test_vote_is_kept_if_its_ballot_can_return(name):
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
-    "seeds", [range(6, 10), pytest.param(range(10), marks=pytest.mark.slow), *slow_blocks(range(10, 510), 50)]
+    "seeds", [range(6, 10), pytest.param(range(10), marks=pytest.mark.slow), *further_seeds(10, 50)]
 )
 def test_generated_polls_have_their_unreduced_results(seeds):
     labels = compare_seeds(seeds)

@@ -23,7 +23,7 @@ from dscheck.model_checking.model.domains import members
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.search.stepper import Formulas
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles.unreduced_search import agree, compared, systems
 
@@ -266,7 +266,7 @@ def test_generated_protocols_agree(count):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", slow_blocks(range(1_000, 2_000), 50))
+@pytest.mark.parametrize("seeds", [range(1000, 1005), *further_seeds(1_000, 50)])
 def test_a_thousand_protocols_agree(seeds):
     assert agree("dead", seeds) > 0
 

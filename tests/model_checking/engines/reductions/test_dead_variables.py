@@ -15,7 +15,7 @@ from dscheck.model_checking.model.expressions import Invoke, Literal, Read
 from dscheck.model_checking.model.system import Definition
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
 from dscheck.model_checking.semantics.step import initial_states, rule_transitions
-from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, further_seeds
 from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.oracles.unreduced_search import agree, compared, systems
 
@@ -81,7 +81,8 @@ def test_generated_protocols_agree():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("reduce", ["values", "values,dead", "values,symmetry", "dead,symmetry", "all"])
-@pytest.mark.parametrize("seeds", slow_blocks(range(5_000, 5_500), 20))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(5000, 5002), *further_seeds(5_000, 20)])
 def test_thousands_of_protocols_agree(reduce, seeds):
     assert_exercised(lambda seed: agree(reduce, [seed]), seeds, witness=5_001)
 

@@ -23,7 +23,7 @@ from dscheck.model_checking.model.lowering.steps import changes, deliveries
 from dscheck.model_checking.semantics.initial_stages import slots_read_by, stages_of
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from dscheck.results.verdict import Outcome
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.voting_rounds import voting_rounds
 from tests.support.oracles.unreduced_search import compared, systems
 from tests.support.oracles.unreduced_votes import compare_seed, few_samples
@@ -148,7 +148,7 @@ def test_generated_liveness_checks_keep_every_step(seed, fast):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(8, 1000))
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 50)])
 def test_generated_protocols_have_the_unreduced_results(seeds, tmp_path):
     labels = [label for seed in seeds for label in compare_seed(seed, tmp_path)]
     assert "has fewer states" in labels

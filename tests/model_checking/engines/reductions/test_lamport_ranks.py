@@ -19,6 +19,7 @@ from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from tests.support.fixtures.ranked_searches import ONE_THREAD, counts, is_proved_by_ranks, searched
 from tests.support.fixtures.reducible_specs import ENDLESS_LOCK, HOARDING, LOCK
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.protocols import EVERYTHING, random_liveness_spec, random_spec
 from tests.support.generators.protocols.timestamps import random_timestamp_spec
 from tests.support.oracles.agreement import system_of
@@ -237,7 +238,7 @@ def generated(seed):
     [
         (0, 6),
         pytest.param(0, 12, marks=pytest.mark.slow),
-        *(pytest.param(seed, 100, marks=pytest.mark.slow) for seed in range(1000, 11_000, 1000)),
+        *(pytest.param(seed, 100, marks=pytest.mark.slow) for seed in further_range(1000, 1000)[::1000]),
     ],
 )
 def test_ranks_agree_with_exact_clocks_on_generated_protocols(first_seed, wanted):

@@ -13,7 +13,7 @@ from dscheck.model_checking.explanations.lasso import explain_lasso
 from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.verdicts import counterexamples
 from dscheck.results.verdict import Outcome
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec
 from tests.support.generators.protocols.symmetric_cycles import random_symmetric_spec
 from tests.support.generators.protocols.temporal import random_cyclic_spec
@@ -94,7 +94,7 @@ def compare(seeds):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(10, 1000, 100))
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 100)])
 def test_reduced_and_unreduced_searches_agree_on_generated_protocols(seeds):
     seen = compare(seeds)
     assert seen["symmetry"] == len(seeds)
@@ -146,7 +146,7 @@ def test_dead_variable_that_takes_too_long_to_recur_is_kept(monkeypatch):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(2, 50))
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_dead_variables_keep_verdicts_of_general_formulas(seeds):
     dead = "    var turns: 0..2 = 0\n    strong fair action turn when x == 1: turns = (turns + 1) % 3\n    var x:"
     for seed in seeds:
@@ -167,7 +167,7 @@ def test_symmetric_lasso_does_not_depend_on_threads_or_store():
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(1, 20, 20))
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 20)])
 @pytest.mark.parametrize("features", FEATURE_SETS)
 def test_reductions_keep_liveness_with_every_language_feature(features, seeds):
     for seed in seeds:

@@ -20,7 +20,7 @@ from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.model.lowering.context import BOOL
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from tests.support.fixtures.native import system_of
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles.unreduced_search import compared, random_protocol, systems
 
@@ -56,7 +56,8 @@ def test_native_analyses_agree_with_python(protocol, seed):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", [random_protocol, racing_protocol])
-@pytest.mark.parametrize("seeds", slow_blocks(range(1_000, 1_200), 10))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(1000, 1001), *further_seeds(1_000, 10)])
 def test_the_analyses_of_many_protocols_agree(protocol, seeds):
     for seed in seeds:
         assert_all_ways_agree(systems(protocol(seed))[0])

@@ -13,6 +13,7 @@ from dscheck.model_checking.engines.turns import TurnSizes
 from dscheck.model_checking.pipeline import check_paths, check_text, resume
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols.timed import random_timed_spec
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.exact_zones import compare_merged
@@ -119,7 +120,7 @@ def test_a_checkpoint_of_merged_zones_resumes_with_the_same_counts(reduce, tmp_p
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds",
-    [range(3), *(pytest.param(range(n, n + 100), marks=pytest.mark.slow) for n in range(100_000, 100_500, 100))],
+    [range(3), *further_seeds(100_000, 100)],
 )
 def test_merged_zones_agree_with_exact_ones_on_generated_protocols(seeds):
     proofs = 0

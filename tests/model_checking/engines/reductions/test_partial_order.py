@@ -16,7 +16,7 @@ from dscheck.model_checking.semantics.replay import replay
 from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.partial_order_mutants import MISTAKES, make
 from tests.support.fixtures.reducible_specs import ricart_agrawala
-from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, further_seeds
 from tests.support.generators import protocols as generator
 from tests.support.generators.racing_protocols import racing_protocol
 from tests.support.oracles import voting
@@ -132,7 +132,8 @@ def smaller(candidates, reduce, most=5_000):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("reduce", ["order", "values,order,symmetry"])
-@pytest.mark.parametrize("seeds", slow_blocks(range(500), 50))
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(5), *further_seeds(0, 50)])
 def test_racing_protocols_agree(reduce, seeds):
     assert smaller((systems(racing_protocol(seed))[0] for seed in seeds), reduce) > 3
 

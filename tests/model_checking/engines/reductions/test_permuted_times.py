@@ -19,6 +19,7 @@ from dscheck.model_checking.pipeline import check_text
 from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_range
 from tests.support.generators.protocols.clocks import symmetric_spec_of
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.unreduced_search import lengths
@@ -138,7 +139,7 @@ def is_reduced_and_agrees(seed):
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("first_seed", "wanted"),
-    [(0, 6), *(pytest.param(seed, 100, marks=pytest.mark.slow) for seed in range(1000, 11_000, 1000))],
+    [(0, 6), *(pytest.param(seed, 100, marks=pytest.mark.slow) for seed in further_range(1000, 1000)[::1000])],
 )
 def test_symmetry_agrees_with_the_whole_search_on_generated_protocols(first_seed, wanted):
     results = (result for result in map(is_reduced_and_agrees, count(first_seed)) if result is not None)

@@ -15,7 +15,7 @@ from dscheck.model_checking.engines.reductions.ranked_abstractions import Ranked
 from dscheck.model_checking.engines.reductions.ranked_assumptions import GUESSES, UNBROKEN_TIE
 from dscheck.model_checking.pipeline import check_paths, check_text, resume
 from tests.support.fixtures.manual import ROOT
-from tests.support.fixtures.sweeps import assert_exercised, slow_blocks
+from tests.support.fixtures.sweeps import assert_exercised, further_seeds
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.ranked_proofs import attempts_alone, compare_generated, exact_search, proofs_among
 
@@ -128,7 +128,7 @@ def test_proof_alone_passes_no_refuted_generated_protocol():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", slow_blocks(range(500), 4))
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(0, 4)])
 def test_proof_alone_agrees_with_the_exact_search_on_many_protocols(seeds):
     assert_exercised(lambda seed: compare_generated(seed)["both: complete"], seeds, witness=7)
 

@@ -20,6 +20,7 @@ from dscheck.model_checking.model.expressions import Literal
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.semantics.evaluate import StepFailed, alternatives, evaluate, scope_of
 from dscheck.model_checking.semantics.step import initial_states, rule_transitions, transitions
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import EVERYTHING, random_spec
 from tests.support.generators.protocols.tie_breaks import random_tie_break_spec
 from tests.support.generators.protocols.timestamps import random_timestamp_spec
@@ -152,11 +153,7 @@ def general_spec(seed):
 
 
 @pytest.mark.parametrize("generate", [random_tie_break_spec, random_timestamp_spec, general_spec])
-@pytest.mark.parametrize(
-    "seeds",
-    [pytest.param(range(2), marks=pytest.mark.second_tier), pytest.param(range(2, 30), marks=pytest.mark.slow)],
-    ids=["few", "many"],
-)
+@pytest.mark.parametrize("seeds", [pytest.param(range(2), marks=pytest.mark.second_tier), *further_seeds(2, 30)])
 def test_symbolic_steps_agree_with_the_interpreter(generate, seeds):
     counts = Counter()
     for seed in seeds:

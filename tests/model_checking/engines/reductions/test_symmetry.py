@@ -25,7 +25,7 @@ from dscheck.model_checking.pipeline.show import show_reductions
 from dscheck.model_checking.semantics.step import initial_states, transitions
 from tests.support.fixtures.native import PEERS
 from tests.support.fixtures.reducible_specs import TWO_SETS
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.oracles.unreduced_search import agree, compared, systems
 
 
@@ -262,7 +262,7 @@ def test_generated_protocols_agree():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", slow_blocks(range(1_000, 2_000), 25))
+@pytest.mark.parametrize("seeds", [range(1000, 1002), *further_seeds(1_000, 25)])
 def test_a_thousand_protocols_agree(seeds):
     assert agree("symmetry", seeds) > 2
 

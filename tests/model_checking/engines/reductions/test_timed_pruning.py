@@ -21,7 +21,7 @@ from dscheck.model_checking.model.real_time import WAITING
 from dscheck.model_checking.pipeline import check_paths, resume
 from dscheck.model_checking.pipeline.show import show_reductions
 from tests.support.fixtures.manual import ROOT
-from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.oracles.timed_proofs import WITH_HULLS, WITHOUT_HULLS, compare, recorded_proofs, sweep
 from tests.support.oracles.unreduced_search import systems
 
@@ -68,7 +68,7 @@ def test_messages_stay_if_the_time_of_a_step_is_observed(name):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", seed_blocks(6, 1_100, 25))
+@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 25)])
 def test_proofs_agree_with_the_unreduced_search_on_generated_protocols(seeds):
     assert sweep(seeds)["dead"]
 

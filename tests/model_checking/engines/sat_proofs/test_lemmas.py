@@ -12,7 +12,7 @@ from dscheck.model_checking.engines.sat_proofs.lemmas import Lemmas
 from dscheck.model_checking.engines.sat_proofs.proof import Proved
 from dscheck.model_checking.engines.sat_proofs.start import Start
 from dscheck.model_checking.engines.sat_proofs.steps import steps_of
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.history_protocols import protocol
 from tests.support.oracles.history_lemmas import check_lemmas, check_seed
 from tests.support.oracles.history_proofs import result_of_proof, system_of
@@ -66,6 +66,6 @@ def test_condition_whose_negation_a_guard_needs_has_no_lemma():
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [pytest.param(range(3), id="quick"), *slow_blocks(range(200), 40)])
+@pytest.mark.parametrize("seeds", [pytest.param(range(3), id="quick"), *further_seeds(0, 40)])
 def test_random_runs_satisfy_every_lemma(seeds):
     assert any([check_seed(seed) for seed in seeds])  # noqa: C419 - every seed must run

@@ -20,6 +20,7 @@ from dscheck.model_checking.verdicts.counterexamples import counterexample_of, w
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.lanes import DEEP, SMALL, TIMER, fake_clock, with_needle
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.unreduced_votes import few_samples
@@ -117,7 +118,7 @@ def test_invalid_options_are_rejected(options):
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["none", "values,symmetry"])
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 100), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 95)])
 def test_guided_search_alone_agrees_with_breadth_first_search(seeds, reduce):
     for seed in seeds:
         system = system_of(random_spec(seed, list(FEATURE_SETS.values())[seed % len(FEATURE_SETS)]))

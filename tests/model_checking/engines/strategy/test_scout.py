@@ -25,6 +25,7 @@ from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.results.verdict import Outcome
 from tests.support.fixtures.lanes import DEEP, SMALL, TIMER, early_lassos, fake_clock, with_needle
 from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import further_range
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.two_lanes import compare_many
 
@@ -460,7 +461,7 @@ def test_verbose_lists_the_searches():
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
-    "first_seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(40, 800, 40))]
+    "first_seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(40, 40)[::40])]
 )
 def test_two_lanes_give_the_verdicts_of_bfs(first_seed):
     counts = compare_many(25 if first_seed else 4, first_seed)

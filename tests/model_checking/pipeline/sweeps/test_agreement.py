@@ -11,7 +11,7 @@ import pytest
 
 import dscheck
 from dscheck.model_checking.pipeline import check_names
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols.context import Features
 from tests.support.generators.protocols.specs import random_liveness_spec, random_markov_spec, random_spec
 from tests.support.generators.protocols.timed import random_timed_spec
@@ -39,7 +39,7 @@ GENERATORS = UNTIMED * 4 + COSTLY
     [
         pytest.param((0,), id="one"),
         pytest.param((3, 4), id="few", marks=pytest.mark.slow),
-        *slow_blocks(range(5, 305), 12),
+        *further_seeds(5, 12),
     ],
 )
 def test_cells_of_generated_specs_agree_with_checks(seeds, tmp_path):

@@ -25,6 +25,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import leading_time
 from dscheck.traces.logs.syntax.times.time_layouts import LAYOUTS as TIME_LAYOUTS
 from dscheck.traces.logs.syntax.times.timestamps import DAY, SECOND, required_date
 from dscheck.traces.logs.templates.reader import RuleReader
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import one_healthy
 
 START = datetime(2025, 3, 14, 10, 0, 1, 204000, tzinfo=UTC)
@@ -229,9 +230,7 @@ def test_parts_of_a_line(preamble: str, level: str | None, tmp_path: Path) -> No
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize(
-    "seeds", [range(6), range(6, 24), pytest.param(range(24, 200), marks=pytest.mark.slow)], ids=len
-)
+@pytest.mark.parametrize("seeds", [range(6), range(6, 24), *further_seeds(24, 180)], ids=len)
 def test_blocks_are_read_like_single_lines(seeds: range, tmp_path: Path) -> None:
     log = tmp_path / "app.log"
     names = ("id", "size", "level", "message")

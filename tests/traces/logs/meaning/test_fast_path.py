@@ -13,12 +13,12 @@ from dscheck.traces.logs.readers import read_source, service_log, text_log
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.word_queries import WordIndex, pattern_query
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log, random_text_log
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(40), *slow_blocks(range(40, 5000), 992)])
+@pytest.mark.parametrize("seeds", [range(40), *further_seeds(40, 992)])
 @pytest.mark.parametrize(("generate", "form"), [(random_log, "log"), (random_text_log, "text")], ids=["log", "text"])
 def test_fast_path_agrees_with_general_reader(seeds: range, generate, form: str) -> None:
     with_events = 0

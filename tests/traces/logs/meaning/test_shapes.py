@@ -16,7 +16,7 @@ from dscheck.traces.logs.meaning.thresholds import NEVER, Thresholds, fast_path
 from dscheck.traces.logs.readers.mapped import nodes
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.read_options import ReadNeeds, ReadOptions
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.exported_lines import RULES, seen
 from tests.support.generators.fast_reading import MAPPINGS, outcome
 from tests.support.generators.recurring_lines import ENVELOPES, LAYOUTS, START, recurring_log
@@ -174,7 +174,7 @@ def test_plans_of_ever_new_shapes_are_forgotten(monkeypatch):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(20), *slow_blocks(range(20, 820), 100)])
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 100)])
 def test_copied_events_are_those_of_the_general_reader(seeds):
     with_events = 0
     for seed in seeds:
@@ -189,7 +189,7 @@ def test_copied_events_are_those_of_the_general_reader(seeds):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(20), *slow_blocks(range(20, 820), 100)])
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 100)])
 def test_rules_see_the_events_of_the_general_reader(seeds, tmp_path):
     path = tmp_path / "all.log"
     for seed in seeds:

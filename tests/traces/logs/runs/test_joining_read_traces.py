@@ -12,6 +12,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.events.event import OrderKind
+from tests.support.fixtures.sweeps import further_range
 
 HEADER = {"format": "dscheck-trace/1"}
 
@@ -172,7 +173,9 @@ def random_log(random: Random, nodes: str) -> list[object]:
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seed", [0, 1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 12))])
+@pytest.mark.parametrize(
+    "seed", [0, 1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in further_range(3, 5))]
+)
 def test_joining_some_files_first_never_turns_a_failure_into_a_pass(tmp_path: Path, seed: int) -> None:
     random = Random(seed)
     for _ in range(12):

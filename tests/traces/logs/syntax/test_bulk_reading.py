@@ -12,6 +12,7 @@ from dscheck.traces.logs.readers import json_lines, read_source
 from dscheck.traces.logs.syntax import bulk_reading
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadNeeds, ReadOptions
+from tests.support.fixtures.sweeps import further_seeds
 
 UNREAD = frozenset({"arguments", "variables", "before", "other"})
 HEADERS = ['{"format":"dscheck-trace/1","order":"total"}', '{"format":"dscheck-trace/1","spec":"a.dsc"}']
@@ -147,9 +148,7 @@ def outcome(data, block_size, name, options):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize(
-    "seeds", [range(80), pytest.param(range(80, 2000), marks=pytest.mark.slow)], ids=["few", "many"]
-)
+@pytest.mark.parametrize("seeds", [range(80), *further_seeds(80, 2000)])
 @pytest.mark.parametrize("name", FORMATS)
 def test_bulk_reading_changes_nothing(name, seeds, monkeypatch):
     added = []

@@ -8,7 +8,7 @@ from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
 from dscheck.report.text.columns import printable
 from dscheck.traces.logs.templates.template_mining import hidden_words, masked, merged
-from tests.support.fixtures.sweeps import slow_blocks
+from tests.support.fixtures.sweeps import further_seeds
 
 NAMES = ["ann", "bo", "cy", "di", "eve", "flo", "gus", "hal", "ida"]
 VERBS = ["当选", "投票", "退位", "重启"]
@@ -116,7 +116,7 @@ def generated_messages(chance: random.Random) -> list[str]:
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(20), *slow_blocks(range(20, 1000), 200)])
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 200)])
 def test_every_template_can_be_pasted_and_matches_its_messages(seeds: range) -> None:
     for seed in seeds:
         masks = {message: masked(message) for message in generated_messages(random.Random(seed))}

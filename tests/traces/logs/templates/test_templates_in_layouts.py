@@ -12,6 +12,7 @@ from dscheck.language.rules.lowering import read_rules
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.templates.reader import RuleReader
+from tests.support.fixtures.sweeps import further_seeds
 
 pytestmark = pytest.mark.second_tier
 
@@ -51,7 +52,7 @@ LAYOUTS: dict[str, Callable[[str], str]] = {
 }
 
 
-@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 40), marks=pytest.mark.slow)], ids=len)
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 40)], ids=len)
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_every_matching_line_is_an_event(layout: str, seeds: range, tmp_path: Path) -> None:
     for seed in seeds:

@@ -11,6 +11,7 @@ from dscheck.language.rules.lowering import read_rules
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.templates.open_entries import continuable_lines
 from dscheck.traces.logs.templates.unclear_phrases import read_captures
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.rule_logs import verdict, verified
 
 ONCE = "rule once: forall a, b in ran: a.job == b.job implies a == b"
@@ -240,7 +241,7 @@ FORMULAS = {
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 200), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 200)])
 @pytest.mark.parametrize("rule", FORMULAS)
 def test_verdict_is_that_of_every_combination_of_splits(tmp_path, rule, seeds):
     for seed in seeds:

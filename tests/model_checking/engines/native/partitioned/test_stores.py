@@ -37,7 +37,7 @@ from tests.support.fixtures.native import (
     system_of,
     without_graph,
 )
-from tests.support.fixtures.sweeps import one_in
+from tests.support.fixtures.tiered_cases import slow_except
 
 pytestmark = pytest.mark.second_tier
 
@@ -57,7 +57,10 @@ def in_every_way(system, folder, little: float, limits=None) -> None:
         assert_matches_plain_store(system, found, limits=limits)
 
 
-@pytest.mark.parametrize("name", one_in(4, [(name,) for name in SYSTEMS], SYSTEMS))
+QUICK = ("choice of equals", "failing guard before one that is surely false", "failing parameter", "dynamic indices")
+
+
+@pytest.mark.parametrize("name", slow_except(QUICK, {name: (name,) for name in SYSTEMS}))
 def test_awkward_systems(name, tmp_path):
     in_every_way(without_graph(SYSTEMS[name]), tmp_path, 2, LIMITS.get(name))
 

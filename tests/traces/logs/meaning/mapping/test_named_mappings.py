@@ -101,9 +101,8 @@ def test_a_saved_failover_is_recognized_and_accepted_unless_forged(name, layout,
     assert f"Recognized a log of {name}, and used --mapping {name}." in report.traces[0].notes
 
 
-@pytest.mark.slow
+@pytest.mark.exempt(reason="needs real servers that elect a leader")
 @pytest.mark.parametrize("name", SERVERS)
-@pytest.mark.unsampled  # depends on the timing of a real server
 def test_a_real_failover_is_accepted_unless_forged(name, tmp_path):
     if not SERVERS[name]:
         pytest.skip(f"{name} is not installed; see CONTRIBUTING.md")

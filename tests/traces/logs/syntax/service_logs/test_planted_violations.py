@@ -5,6 +5,7 @@ from random import Random
 import pytest
 
 import dscheck
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.planted_logs import (
     COMPLETE_SPELLINGS,
     DIVISIONS,
@@ -71,7 +72,7 @@ def test_complete_timestamps_give_the_right_verdict(tmp_path, is_mixed, workload
             assert report.outcome == right, shown(report, paths)
 
 
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 100), marks=pytest.mark.slow)], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 95)])
 @pytest.mark.parametrize("workload", WINDOW_WORKLOADS)
 def test_no_time_window_gives_a_wrong_verdict(tmp_path, workload, seeds):
     for seed in seeds:
