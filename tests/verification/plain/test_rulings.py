@@ -372,6 +372,18 @@ def test_an_unnamed_lock_in_a_log_of_roles_may_be_local(lock, outcome, tmp_path)
     assert summary(verify([str(path)], parse_options([str(path)]))) == outcome
 
 
+@pytest.mark.parametrize(("key", "id_key"), [("message", "id"), ("msg", "uuid"), ("packet", "messageId")])
+@pytest.mark.parametrize(("clock", "outcome"), [(7, "accepted"), (5, "rejected")])
+def test_an_id_inside_a_message_pairs_a_receive_with_its_send(key, id_key, clock, outcome, tmp_path):
+    events = [("a", "send", "x", 4), ("b", "recv", "x", 5), ("b", "send", "y", 6), ("c", "recv", "y", clock)]
+    records = [
+        {"service": node, "event": event, key: {id_key: name, "lamport": 1}, "lamport": lamport}
+        for node, event, name, lamport in events
+    ]
+    (path := tmp_path / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records))
+    assert summary(verify([str(path)], parse_options([str(path)]))) == outcome
+
+
 def test_the_empty_file_of_a_node_is_named(tmp_path):
     path = written("a:enter_cs; a:exit_cs; b:enter_cs; b:exit_cs; a:enter_cs", tmp_path)
     (empty := tmp_path / "c.log").touch()

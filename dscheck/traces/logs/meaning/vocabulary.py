@@ -115,6 +115,9 @@ NESTED_OBJECTS = (
     "event",
     "state",
 )
+# Of such an object only the id is read. Its clock, term or type are those of the message, and not of the event.
+MESSAGE_OBJECTS = word_set("message msg packet")
+MESSAGE_IDS = word_set("id uuid mid msgid messageid")
 
 SUCCESSES = word_set("true 1 yes ok success succeeded successful granted acquired released locked done")
 FAILURES = word_set(

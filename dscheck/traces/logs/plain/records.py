@@ -10,7 +10,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.detection.system_logs import recognized_mappings
 from dscheck.traces.logs.meaning.entries import KEY
-from dscheck.traces.logs.meaning.vocabulary import NESTED_OBJECTS
+from dscheck.traces.logs.meaning.vocabulary import MESSAGE_IDS, MESSAGE_OBJECTS, NESTED_OBJECTS, plain_name
 from dscheck.traces.logs.readers import choose, csv_table
 from dscheck.traces.logs.readers.json_lines import HEADER_LINE
 from dscheck.traces.logs.readers.log_formats import entry_reader
@@ -157,6 +157,9 @@ def _values(record: LogRecord) -> dict[str, Any]:
 
 def _flattened(path: str, key: str, value: Any, depth: int) -> dict[str, Any]:
     """Return a value by its path, or the members of an object such as `data` by theirs."""
+    if isinstance(value, dict) and key.lower() in MESSAGE_OBJECTS:
+        ids = {f"{path}.{path_of(inner)}": value[inner] for inner in value if plain_name(inner) in MESSAGE_IDS}
+        return {path: value} | ids
     if not (depth and isinstance(value, dict) and key.lower() in NESTED_OBJECTS):
         return {path: value}
     members = (_flattened(f"{path}.{path_of(inner)}", inner, member, depth - 1) for inner, member in value.items())

@@ -9,7 +9,15 @@ from dscheck.base.wording import hint, listed
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.mapping.expressions import ABSENT, NULL, Dropped, MappingLine, Text, expression
-from dscheck.traces.logs.meaning.vocabulary import Meaning, Name, name_of, plain_name, rank_of_key
+from dscheck.traces.logs.meaning.vocabulary import (
+    MESSAGE_IDS,
+    MESSAGE_OBJECTS,
+    Meaning,
+    Name,
+    name_of,
+    plain_name,
+    rank_of_key,
+)
 from dscheck.traces.logs.plain.records import Record
 from dscheck.traces.logs.syntax.fields import typed
 from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
@@ -40,8 +48,10 @@ class Column(NamedTuple):
 
     @property
     def key(self) -> str:
-        """The last key of the path; but `event` for `event.name`."""
+        """The last key of the path; but `event` for `event.name`, and `mid` for `message.id`."""
         outer, _, last = self.source.rpartition(".")
+        if outer.rpartition(".")[2].lower() in MESSAGE_OBJECTS and plain_name(last) in MESSAGE_IDS:
+            return "mid"
         return outer if (outer, last) == ("event", "name") else last.strip('"')
 
     def covers(self, rows: Iterable[int]) -> bool:
