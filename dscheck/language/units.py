@@ -50,8 +50,6 @@ def in_resolution(tree: _Node, resolution: str, findings: Findings) -> _Node:
         if unit_of(node.text) not in UNITS:
             message = f"`{unit_of(node.text)}` is not a unit of time"
             advice = f"the units are {', '.join(UNITS)}"
-            if unit_of(node.text) == "ppm":
-                advice = "a drift is a fraction: write 200 ppm as `0.0002`"
         elif len(node.text) > _MAX_LENGTH:
             message = f"this duration has more than {_MAX_LENGTH} characters"
             advice = "write `5s..inf` for a duration without an upper bound"

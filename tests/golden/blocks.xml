@@ -9,7 +9,7 @@
          7 events, 0.01 s
          next      dscheck schedule specs/sheet.dsc --check converse
 
-    sheet  beside each event: L, V
+    sheet  (beside each event: L, V)
 
     P1               P2               P3
     ● a  1  [1,0,0]  │                │

@@ -61,7 +61,6 @@ def test_an_unknown_option_lists_all_options(block, arguments):
         ("faults: clock jump up to 1", "`clock back`"),
         ("faults: clock back up to 1 of Node by 1s", "`offset`"),
         ("const MARGIN = 10s + 0.01", "`0.01 * TTL`"),
-        ("process P:\n    clock monotonic drift 200ppm", "0.0002"),
         ("process P:\n    clock physical\n    clock monotonic", "one clock"),
         ("process P:\n    clock physical\n    action a: assert now() >= now", "without parentheses"),
         ("message Grant(ttl: duration)", "0..30s"),

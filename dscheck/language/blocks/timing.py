@@ -92,7 +92,7 @@ def _drift(ctx: Context, names: Names, node: syntax.Expression) -> None:
                 f"a clock cannot drift by {value}",
                 end.span,
                 "not between -1 and 1",
-                advice="drift is a fraction of real time: write one percent as `1%` or `0.01`, and 50 ppm as `0.00005`",
+                advice="drift is a fraction of real time: write it like `1%`, `0.01` or `50ppm`",
             )
 
 

@@ -11,6 +11,9 @@ from dscheck.language.grammar.trees import RejectedError, Token, Tree
 MAX_DIGITS = 18
 """A longer literal is almost certainly a typo, and Python refuses to convert more than 4,300 digits."""
 
+_DECIMAL_PLACES = {"%": 2, "ppm": 6}
+"""How far each suffix of a fraction moves the decimal point."""
+
 Builder = Callable[[Tree], Any]
 """Builds a syntax node, or part of one, from a parse tree."""
 
@@ -78,13 +81,15 @@ def digits(token: Token) -> str:
 
 
 def quantity(text: str, *, span: Span) -> syntax.Quantity | syntax.Percentage:
-    """Build the node for a number with a unit or a percent sign."""
-    if not text.endswith("%"):
+    """Build the node for a number with a unit, a percent sign or `ppm`."""
+    suffix = next((suffix for suffix in _DECIMAL_PLACES if text.endswith(suffix)), None)
+    if suffix is None:
         return syntax.Quantity(text, span=span)
-    number = text.removesuffix("%").rstrip()
+    places = _DECIMAL_PLACES[suffix]
+    number = text.removesuffix(suffix).rstrip()
     whole, _, fraction = number.partition(".")
-    whole = whole.zfill(3)
-    return syntax.Percentage(f"{whole[:-2]}.{whole[-2:]}{fraction}", f"{number}%", span=span)
+    whole = whole.zfill(places + 1)
+    return syntax.Percentage(f"{whole[:-places]}.{whole[-places:]}{fraction}", number + suffix, span=span)
 
 
 def integer(token: Token | None) -> int | None:

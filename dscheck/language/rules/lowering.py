@@ -424,6 +424,8 @@ class FormulaLowering:
         """Translate an expression other than a set."""
         node, scope = self.resolved(node, scope)
         match node:
+            case syntax.Percentage(written=text) | syntax.Unary("-", syntax.Percentage(written=text)):
+                return self._quantity(text, node.span)  # This refuses `50ppm`, which a log may record as 50.
             case syntax.Number(number) | syntax.Decimal(number):
                 return Typed(Value(str(number), is_number=True), Type.NUMBER)
             case syntax.Quantity(text):

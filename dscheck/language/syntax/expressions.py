@@ -39,7 +39,7 @@ class Decimal(Node):
 
 @record
 class Percentage(Decimal):
-    """`1%`: the decimal that it stands for, and its text as written"""
+    """`1%` or `50ppm`: the decimal that it stands for, and its text as written"""
 
     written: str
 

@@ -2,19 +2,21 @@
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from dscheck.base.wording import counted
 from dscheck.report.text.columns import WIDTH, display_width, flow, pad, printable, sentence_lines
 from dscheck.report.text.decimal_times import beside_fractions, with_decimals
 from dscheck.report.text.spacetime_as_text import diagram_as_text
-from dscheck.report.text.status import KEY, LEFT, Line, TextOptions, duration, keyed, remarks
+from dscheck.report.text.status import ANSWERED, KEY, LEFT, Line, TextOptions, duration, keyed, label, remarks
 from dscheck.report.text.style import Role, Style
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import BlockResult, ClaimResult, FileResult, Outcome
 
 _MAX_CLAIM_WIDTH = 52
 _MAX_TIME_LINES = 2
-_VERDICTS = frozenset({"possible", "impossible", "always", "not always"})
+_ALWAYS, _NOT_ALWAYS = "always", "not always"
+_VERDICTS = frozenset({"possible", "impossible", _ALWAYS, _NOT_ALWAYS})
 
 
 def block_lines(file: FileResult, block: BlockResult, options: TextOptions) -> Iterator[Line]:
@@ -25,8 +27,19 @@ def block_lines(file: FileResult, block: BlockResult, options: TextOptions) -> I
     column = min(_MAX_CLAIM_WIDTH, max((display_width(printable(claim.text)) for claim in block.claims), default=0))
     for claim in block.claims:
         yield from _claim(file, block, claim, column, full=options.shows_met)
+    yield from _how_to_require(block)
     yield from remarks(file, block, options)
     yield "dim", ", ".join([*_counted(block), duration(block.seconds)])
+
+
+def _how_to_require(block: BlockResult) -> Iterator[Line]:
+    """Say how a refuted `always` can fail the block, if the block has no `expect` and so passes in any case."""
+    refuted = [claim.name for claim in block.claims if claim.value == _NOT_ALWAYS]
+    if refuted and label(block) == ANSWERED:
+        advice = (
+            f"an answer never fails the block. To require this one, add `expect {printable(refuted[0])}`"
+        )
+        yield from keyed("note", sentence_lines(advice, WIDTH - LEFT - KEY))
 
 
 def block_summary(block: BlockResult) -> list[str]:
@@ -118,7 +131,10 @@ def _reasons(file: FileResult, claim: ClaimResult) -> list[str]:
     """List the lines of the unsatisfiable core with their source locations."""
     if not claim.reasons:
         return []
-    lines = ["  these contradict each other" if claim.kind == "given" else "  excluded by"]
+    if claim.kind == "given":
+        lines = ["  these contradict each other"]
+    else:
+        lines = ["  follows from" if claim.value == _ALWAYS else "  excluded by"]
     locations = [f"{printable(file.path)}:{reason.line}" for reason in claim.reasons]
     room = WIDTH - LEFT - KEY - 6 - max(map(display_width, locations))
     texts = [sentence_lines(reason.text, room) or [""] for reason in claim.reasons]
@@ -142,4 +158,4 @@ def block_diagrams(block: BlockResult, options: TextOptions, style: Style) -> It
             drawn += claim.diagrams
     for number, diagram in enumerate(drawn):
         if diagram not in drawn[:number]:
-            yield diagram_as_text(diagram, style=style)
+            yield diagram_as_text(replace(diagram, title=_with_decimals(diagram.title)), style=style)

@@ -1,6 +1,7 @@
 """Timing blocks with units and percentages, alone in a file."""
 
 import json
+import re
 
 import pytest
 
@@ -13,6 +14,7 @@ from dscheck.language.parser import parse
 from dscheck.report.formats import render_report
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.decimal_times import beside_fractions
+from dscheck.verification.declared.fields import read_rule_file
 
 LEASE = """\
 timing lease:
@@ -93,6 +95,14 @@ def test_a_block_without_expect_is_answered_rather_than_met(check):
     assert "MET" in report_as_text(check(f"{LEASE}    expect not unsafe\n"))
 
 
+@pytest.mark.second_tier
+def test_the_line_suggested_for_a_refuted_query_fails_the_block(check):
+    block = f"{LEASE}    query slow = always T(ask) < T(ask)\n"
+    (line,) = re.findall(r"`(expect\s+\w+)`", report_as_text(check(block)))
+    assert check(block).ok
+    assert not check(f"{block}    {' '.join(line.split())}\n").ok
+
+
 def test_only_timing_blocks_and_constants_need_no_protocol_line():
     assert read_spec(SourceFile("lease.dsc", "const DRIFT = 1%\n" + LEASE.replace("1%", "DRIFT"))).blocks
     assert error_codes(LEASE + "final: true\n") == ["DS0119"]
@@ -105,6 +115,7 @@ def test_only_timing_blocks_and_constants_need_no_protocol_line():
         ("0.25% # of real time", "0.25%"),
         ("2 * (1 - 150%)", "2 * (1 - 150%)"),
         ("0.5 %", "0.5%"),
+        ("50ppm", "50ppm"),
         ("7%4", "7 % 4"),
         ("7 % -4", "7 % -4"),
         ("7 %\n    4", "7 % 4"),
@@ -118,7 +129,21 @@ def test_a_percent_sign_is_a_remainder_wherever_an_operand_follows(written, form
     assert format_expression(constant.value) == formatted
 
 
-@pytest.mark.parametrize(("percentage", "decimal"), [("1%", "0.01"), ("0.25%", "0.0025"), ("12.5 %", "0.125")])
+def test_parts_per_million_give_the_answers_of_the_equal_percentage(check):
+    assert values_of(check(LEASE.replace("1%", "10000ppm"))) == values_of(check(LEASE))
+
+
+@pytest.mark.parametrize("limit", ["50ppm", "-50ppm"])
+def test_a_rule_does_not_take_parts_per_million_for_a_fraction(limit):
+    with pytest.raises(SpecError) as refusal:
+        read_rule_file(SourceFile("r.dsc", f"rule r: forall e in lines: e.drift <= {limit}\n"))
+    assert [error.code for error in refusal.value.diagnostics] == ["DS0794"]
+
+
+@pytest.mark.parametrize(
+    ("percentage", "decimal"),
+    [("1%", "0.01"), ("0.25%", "0.0025"), ("12.5 %", "0.125"), ("500ppm", "0.000500"), ("2.5ppm", "0.0000025")],
+)
 def test_the_clock_of_a_process_takes_a_percentage(percentage, decimal):
     clocks = f"    clock physical drift {percentage} offset 5\n    clock monotonic drift {percentage}\n"
     process = parse(SourceFile("p.dsc", f"protocol P\nprocess A:\n{clocks}    var x = 0\n")).declarations[1]
