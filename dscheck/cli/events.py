@@ -51,8 +51,16 @@ def events(logs: tuple[str, ...], rules: str | None, **given: Any) -> int:
       echo "Task 17 succeeded" > worker.log
       dscheck events worker.log
 
-    Replace each {_} that a rule needs by a name. With --rules, --mapping or --pattern, show the event that each line
-    becomes.
+    Copy the lines that you need into a file for `dscheck verify LOG --rules FILE`, and replace each {_} that matters by
+    a name. Then say what an event means, after `as`, or state a rule of your own:
+
+    \b
+      event got = "[{node}] Acquired lock {name}" as "lock={name} hold=true"
+      event gave = "[{node}] Released lock {name}" as "lock={name} hold=false"
+      event done = "Task {id} succeeded"
+      rule once: forall a, b in done: a.id == b.id implies a == b
+
+    With --rules, --mapping or --pattern, show the event that each line becomes.
     """
     reject_specs(logs)
     files = trace_files(logs, [])

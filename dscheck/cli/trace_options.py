@@ -151,7 +151,8 @@ STATING_OPTIONS = (
         multiple=True,
         callback=pairs_from,
         metavar="FIELD=KEY",
-        help="Name the key that holds a field, as in lock=job_id or node=who. The other fields are still recognized.",
+        help="Name the key that holds a field, as in lock=job_id or node=who. Common fields are node, event, lock, "
+        "role, term, ts (time), lc and vc (clocks), msg (a message's id), to and from. The rest is still recognized.",
     ),
     click.option(
         "--word",

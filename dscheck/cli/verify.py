@@ -184,11 +184,15 @@ _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
         "--timeout": "Limits",
         "--format": "Output",
     },
-    common=("--checks", "--field", "--word", "--rules", "--spec", "--strict", "--output"),
+    common=("--checks", "--field", "--word", "--rules", "--spec", "--skew", "--strict", "--output"),
     synopsis="""
         TRACE is a file or a directory of JSON, CSV or key=value records. Events such as lock_acquired and
         became_leader, and Lamport or vector clocks, are recognized without options. The check for happens-before is
-        `causality`. For prose logs, see `dscheck docs rules`.
+        `causality`. For a log of sentences, say what they mean in a file for --rules (see `dscheck docs rules`):
+
+        \b
+          event got = "[{node}] Acquired lock {name}" as "lock={name} hold=true"
+          event gave = "[{node}] Released lock {name}" as "lock={name} hold=false"
     """,
 )
 @click.argument("traces", nargs=-1, metavar="TRACE...", type=click.Path())

@@ -18,6 +18,7 @@ pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the commands ar
 
 README = (ROOT / "README.md").read_text("utf-8")
 BLOCK = re.compile(r"(?:^<!-- ([\w ]+) -->\n)?^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+SPEC, RULES, TIMING_BLOCK = (text for _, language, text in BLOCK.findall(README) if language == "dsc")
 RUN_FILE = ".run.toml"
 INSTALLATION = ("python3 -m venv ", ".venv/bin/pip install ", "pip install ")
 
@@ -67,16 +68,35 @@ def without_installation(command: Command) -> Command:
 
 
 def test_spec_shown_is_the_shipped_one():
-    shown, _ = [text for _, language, text in BLOCK.findall(README) if language == "dsc"]
     shipped = (ROOT / "specs" / "payment.dsc").read_text("utf-8")
-    assert shown == re.sub(r"(?m)^#.*\n", "", shipped)
+    assert re.sub(r"(?m)^#.*\n", "", shipped) == SPEC
 
 
 @pytest.mark.second_tier
 def test_the_timing_block_has_the_answer_shown():
-    _, block = [text for _, language, text in BLOCK.findall(README) if language == "dsc"]
     (answer,) = [text for mark, _, text in BLOCK.findall(README) if mark == "answer"]
-    assert answer in str(dscheck.check_text(block))
+    assert answer in str(dscheck.check_text(TIMING_BLOCK))
+    required = TIMING_BLOCK.replace(" for trusted", "\n    expect safe")
+    assert not dscheck.check_text(required).ok
+    assert dscheck.check_text(required.replace("9.9s", "9.8s")).ok
+
+
+@pytest.mark.second_tier
+def test_the_spec_meets_the_liveness_property_shown_only_with_fairness():
+    (liveness,) = re.findall(r"`(eventually .*?)`", README)
+    spec = f"{SPEC}{liveness}\n"
+    assert not dscheck.check_text(spec, checks="fixed").ok
+    assert dscheck.check_text(spec.replace("action pay", "fair action pay"), checks="fixed").ok
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("release", "outcome"), [(2, "accepted"), (4, "rejected")])
+def test_the_rule_file_shown_decides_a_log_of_sentences(release, outcome, tmp_path):
+    events = [(1, "a", "Acquired"), (release, "a", "Released"), (3, "b", "Acquired"), (5, "b", "Released")]
+    lines = (f"2026-03-01 10:00:0{at},120 INFO [{node}] {verb} lock 'jobs'\n" for at, node, verb in sorted(events))
+    (tmp_path / "app.log").write_text("".join(lines), "utf-8")
+    (tmp_path / "rules.dsc").write_text(RULES, "utf-8")
+    assert dscheck.verify(tmp_path / "app.log", rules=tmp_path / "rules.dsc").outcome == outcome
 
 
 @pytest.mark.second_tier

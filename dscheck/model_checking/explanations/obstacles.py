@@ -268,7 +268,8 @@ class _Search:
                 is_taken = any(taken[:2] == (rule.span, index) for taken in self._repeated)
                 if is_enabled and not is_taken and self._would_help(rule, index, need):
                     who = system.process_name(rule.process or "", index)
-                    yield f"{self._place(rule.span)} {who} {rule.name} could {need.text}, but is not fair"
+                    remedy = f"if it must eventually happen, write `fair action {rule.name}`"
+                    yield f"{self._place(rule.span)} {who} {rule.name} could {need.text}, but is not fair: {remedy}"
                     break
 
     def _would_help(self, rule: Rule, index: int, need: Need) -> bool:

@@ -57,11 +57,15 @@ def _unusable_settings(
         yield "--checks selects other checks", unread
     if has_spec:
         return
+    has_unused_words = options.words and not (kinds_of(events, ("invoke",)) | marks_of(events, "role")).any()
+    has_pattern = options.reading.pattern is not None
+    if has_pattern:
+        yield "--pattern turns off the recognition of events; declare them with --rules", {"--word": has_unused_words}
     of_specs = {
         "--sends-only": options.sends_only,
         "--hidden": options.hidden,
         "--ignore": options.ignored,
-        "--word": options.words and not (kinds_of(events, ("invoke",)) | marks_of(events, "role")).any(),
+        "--word": has_unused_words and not has_pattern,
         "--node": options.processes,
         "--set": options.constants,
         **{f"the header's `{name}`": header_value(header, name) for name in _OF_SPECS},

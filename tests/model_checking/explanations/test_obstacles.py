@@ -65,7 +65,7 @@ CASES = {
         SERVED,
         "fair action leave",
         "action leave",
-        r"Client\[.\] leave could send Release, but is not fair \(line 25\)",
+        r"Client\[.\] leave could send Release, but is not fair: .*`fair action leave` \(line 25\)",
     ),
     "guard of another fair action": (
         SERVED,

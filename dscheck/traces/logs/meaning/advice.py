@@ -8,8 +8,14 @@ from dscheck.base.wording import listed
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.syntax.writer_labels import flattened
 
-_REMEDY = "declare events with --rules (`dscheck events` lists templates), or name the fields with --mapping"
-_NEEDED = "keys needed: node, and then role, term; or lock, hold; or kind, f, key, value; or kind, msg_id, peer, lc, vc"
+_REMEDY = (
+    "declare events with --rules (`dscheck events` lists templates, and its -h has an example), "
+    "or name the fields with --mapping"
+)
+_NEEDED = (
+    "keys needed: node, and for a leader role=leader and term; for a lock, lock and hold=true or hold=false; "
+    "for a call, kind, f, key and value; for a message, kind, msg_id, peer, and lc or vc"
+)
 _MAX_RECORDS = 1000
 _ALWAYS_SAMPLED = 200
 _MAX_PER_SHAPE = 20

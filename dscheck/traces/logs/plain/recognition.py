@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, NODE_KEYS
@@ -19,6 +20,9 @@ from dscheck.traces.logs.plain.times import are_interleaved, counts_ticks, never
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic, origin, translated
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE
 from dscheck.traces.logs.syntax.writer_labels import normalized
+
+_MAX_UNREAD_NAMES = 3
+_SHORT_NAME = lazy_pattern(r"[\w.-]{1,30}")
 
 
 @record
@@ -142,7 +146,7 @@ class Recognition:
         phrases = [*self.nodes.phrases, *(phrase for topic in self.topics for phrase in topic.phrases)]
         phrases += origin("time", filter(None, [self.time]))
         if self.unread_names and any(topic.events for topic in self.topics):
-            phrases.append(f"{counted(len(self.unread_names), 'other kind')} of event")
+            phrases.append(_unread_phrase(self.unread_names))
         return "; ".join(phrases)
 
     @property
@@ -192,6 +196,13 @@ def recognize(records: Sequence[Record], container: str, stated: Stated) -> Reco
         lamport = clocks.sources["lc"] if clocks and not clocks.sources["guessed lc"] else []
         time = time_column(survey, sorted({row for topic in timed for row in topic.rows}), lamport)
     return Recognition(survey, container, topics, tuple(topic for topic in found if topic.is_weak), nodes, time)
+
+
+def _unread_phrase(names: Sequence[str]) -> str:
+    """Name the events that no topic reads, or count them if they are many or are sentences."""
+    if len(names) <= _MAX_UNREAD_NAMES and all(map(_SHORT_NAME.fullmatch, names)):
+        return f"not read: {', '.join(f'`{name}`' for name in names)}"
+    return f"{counted(len(names), 'other kind')} of event"
 
 
 def _nodes_and_clocks(survey: Survey, of_holders: list[Topic]) -> tuple[Nodes, Topic | None]:
