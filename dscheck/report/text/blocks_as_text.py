@@ -36,9 +36,7 @@ def _how_to_require(block: BlockResult) -> Iterator[Line]:
     """Say how a refuted `always` can fail the block, if the block has no `expect` and so passes in any case."""
     refuted = [claim.name for claim in block.claims if claim.value == _NOT_ALWAYS]
     if refuted and label(block) == ANSWERED:
-        advice = (
-            f"an answer never fails the block. To require this one, add `expect {printable(refuted[0])}`"
-        )
+        advice = f"an answer never fails the block. To require this one, add `expect {printable(refuted[0])}`"
         yield from keyed("note", sentence_lines(advice, WIDTH - LEFT - KEY))
 
 
