@@ -46,6 +46,11 @@ def subjects_of(name: str) -> frozenset[Subject]:
     return next((check.subjects for check in CHECKS if check.name == name), EVERY_SUBJECT)
 
 
+def selects_conformance(options: VerifyOptions) -> bool:
+    """Return whether a run is validated against its spec, if the options or its header name one."""
+    return not options.checks or CONFORMANCE in options.checks or options.spec is not None
+
+
 def chosen_checks(options: VerifyOptions) -> tuple[TraceCheck, ...]:
     """Validate the options, and return the checks to run in registry order, without conformance.
 

@@ -19,7 +19,15 @@ from dscheck.traces.causality.broadcasts import with_one_clock_per_broadcast
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
-from dscheck.traces.checks import CONFORMANCE, NAMES, checks_for, chosen_checks, replicated_log, single_leader
+from dscheck.traces.checks import (
+    CONFORMANCE,
+    NAMES,
+    checks_for,
+    chosen_checks,
+    replicated_log,
+    selects_conformance,
+    single_leader,
+)
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.evidence import skipped_field_notes, tied_operation_notes, untested_notes
@@ -100,7 +108,7 @@ class Decider:
         self._limits = supervisor.limits
         self._logged_lines = LoggedLines(files, options)
         self._checks = chosen_checks(options)
-        self._checks_conformance = not options.checks or CONFORMANCE in options.checks or options.spec is not None
+        self._checks_conformance = selects_conformance(options)
         self._uses_model = any("model" in check.options for check in self._checks)
         self._specs: TraceSpecs | None = None
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from dscheck.traces.checks import CONFORMANCE, replicated_log
+from dscheck.traces.checks import CONFORMANCE, replicated_log, selects_conformance
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
@@ -171,6 +171,7 @@ def _reading_for(options: VerifyOptions) -> ReadOptions:
     reads_all_fields = CONFORMANCE in options.checks or options.spec is not None or options.rules is not None
     return options.reading.with_needs(
         unread=frozenset() if reads_all_fields else _CONFORMANCE_FIELDS,
+        checks_named_spec=selects_conformance(options),
         reads_entries=replicated_log.CHECK in options.checks,
         separates_systems=options.rules is None,
         needs_last_lines=options.check_durations,

@@ -384,8 +384,19 @@ def test_fields_that_the_spec_needs_are_read_from_all_files_or_requested(written
     )
     (error,) = dscheck.verify(names).errors
     assert (error.file, error.help) == ("a", "name it for all files: --spec x.dsc")
-    reordered = dscheck.verify(["b", "a", "b", "c"], merge=True, checks="delivery")
+    reordered = dscheck.verify(["b", "a", "b", "c"], merge=True)
     assert (reordered.traces, [error.file for error in reordered.errors]) == ((), ["a"])
+
+
+@pytest.mark.parametrize("restorable", [1, 100], ids=["fields dropped", "fields set aside"])
+@pytest.mark.parametrize("merge", [True, None])
+@pytest.mark.parametrize(("log", "outcome"), [(B, "accepted"), ([*B, B[0]], "rejected")], ids=["once", "twice"])
+def test_checks_that_use_no_spec_need_none_of_its_fields(written, monkeypatch, restorable, merge, log, outcome):
+    monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", restorable)
+    names = written(a=[{**record, "vars": {"x": 1}} for record in A], b=[header(spec="x.dsc"), *log])
+    report = dscheck.verify(names, merge=merge, checks="delivery")
+    assert not report.errors
+    assert [(trace.files, trace.outcome) for trace in report.traces] == [(("a", "b"), outcome)]
 
 
 def test_a_file_that_cannot_be_read_leaves_a_gap(written):

@@ -219,7 +219,7 @@ class Runs:
 
         def join(group: list[Part]) -> Trace:
             doubts = SkippedLines(first, permitted=skips_unmatched(self.reading))
-            return joined(group, why, doubts, rotated=rotated, all_files=self.reading.run.files)
+            return joined(group, why, doubts, self.reading, rotated=rotated)
 
         try:
             trace, *companions = map(join, groups)

@@ -55,7 +55,7 @@ from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.fields import undeclared_node
 from dscheck.traces.logs.syntax.files.input_files import is_same_file
 from dscheck.traces.logs.syntax.numbering import in_new_order
-from dscheck.traces.logs.syntax.read_options import NO_OPTIONS
+from dscheck.traces.logs.syntax.read_options import NO_OPTIONS, ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.syntax.times.time_bases import (
     depends_on_unit,
@@ -72,7 +72,7 @@ _MAX_NODES = 3  # in a note
 
 
 def joined(
-    parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool = False, all_files: Sequence[str] = ()
+    parts: list[Part], why: str, doubts: SkippedLines, reading: ReadOptions = NO_OPTIONS, *, rotated: bool = False
 ) -> Trace:
     """Merge the traces of one run.
 
@@ -80,29 +80,32 @@ def joined(
         parts: the traces in argument order. The list is emptied, so that no event is held twice.
         why: the note that explains why they are one run.
         doubts: collects the doubts that arise only from comparing the files.
+        reading: what the checks need, and all files of the command, on which the nodes' derived names depend.
         rotated: the parts are the rotations of one log, oldest first.
-        all_files: all files of the command. The node name that is derived from a file name depends on the others.
 
     Raises:
-        TraceError: two headers conflict, one omits a node of its continuation, one names a spec whose fields were
-            dropped when another file was read, or different logs with cached Go tests had one name.
+        TraceError: two headers conflict, one omits a node of its continuation, one names a spec to check whose fields
+            were dropped when another file was read, or different logs with cached Go tests had one name.
     """
     why = Assumption(AssumptionKind.IDENTITY, why)
     of_spans = [part for part in parts if part.trace.spans]
     if 1 < len(of_spans) < len(parts) and not rotated:  # Join the spans first, since they refer to each other.
         parts[:] = [part for part in parts if not part.trace.spans]
         first = of_spans[0].file
-        parts.insert(0, Part(first, joined(of_spans, why, SkippedLines(first, permitted=doubts.permitted))))
+        of_spans_alone = reading.with_run(files=())
+        parts.insert(
+            0, Part(first, joined(of_spans, why, SkippedLines(first, permitted=doubts.permitted), of_spans_alone))
+        )
     if rotated:
         parts[:] = _under_their_headers(parts)
     parts[:] = map(Part, [part.file for part in parts], in_common_unit([part.trace for part in parts]))
     header = _header(parts)
     if header.spec is not None:
-        parts[:] = [_with_spec_fields(part, header.spec) for part in parts]
+        parts[:] = [_with_spec_fields(part, header.spec, reading) for part in parts]
     of_parts = (part.trace.files or (part.trace.execution_of or part.file,) for part in parts)
     files = tuple(dict.fromkeys(chain.from_iterable(of_parts)))
     traces = [with_oldest_first(part.trace) for part in parts]
-    traces = with_quiet_sources_settled(traces, all_files or files, doubts, rotated=rotated)
+    traces = with_quiet_sources_settled(traces, reading.run.files or files, doubts, rotated=rotated)
     notes = tuple(dict.fromkeys(notes_of_run([part.trace.notes for part in parts])))
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):
@@ -260,16 +263,18 @@ def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: Sk
     return {"spellings": spellings.first, "claims": claims}
 
 
-def _with_spec_fields(part: Part, spec: str) -> Part:
+def _with_spec_fields(part: Part, spec: str, reading: ReadOptions) -> Part:
     """Restore the fields that only conformance reads, for a file whose own header names no spec."""
     events = packed(part.trace.events).restored()
-    if events is None:
+    if events is not None:
+        return Part(part.file, replace(part.trace, events=events))
+    if reading.needs.checks_named_spec:
         raise TraceError(
             _place(part),
             f"its header names no spec, so the fields that {spec} needs were not kept",
             f"name it for all files: --spec {shell_command([spec])}",
         )
-    return Part(part.file, replace(part.trace, events=events))
+    return part
 
 
 def _events(

@@ -28,6 +28,8 @@ class ReadNeeds:
     Attributes:
         unread: the attributes of `Event` that no check will read, such as `variables`. They are dropped to save
             memory, unless the file's header names a spec, which may read any of them.
+        checks_named_spec: the run is validated against the spec that one of its headers names, if any. It then needs
+            the `unread` attributes of all its files.
         reads_entries: replicated logs are checked, so a line with `entry=x` is an event that applies `x`.
         needs_last_lines: the time of each node's last line matters, so the reader may not pass over the lines that
             cannot be events, as it otherwise does for speed.
@@ -41,6 +43,7 @@ class ReadNeeds:
     """
 
     unread: frozenset[str] = frozenset()
+    checks_named_spec: bool = True
     reads_entries: bool = False
     needs_last_lines: bool = False
     keeps_streams: bool = False
