@@ -28,6 +28,8 @@ process Host:
     var n: 0..9 = 0
     var commit_index: 0..9 = 0
     var term: 1..3 = 1
+    var votes: 0..9 = 0
+    var granted = false
     var a: list[0..3, 3] = []
     var b: list[0..3, 3] = []
     ghost var past: list[0..3, 3] = []
@@ -66,6 +68,14 @@ CASES = {
         "commit = n + 1; n = commit",
         "if n:;     comit_index = 1; else:;     comit_index = 2; n = comit_index",
         "if n:;     extra = 1;     n = extra; else:;     extra = 2",
+        "vote = votes + 1; n = vote | votes = 0",
+        "vote = self.votes + n; n = vote | votes = 0",
+        "vote = 1; n = vote | votes = 0",
+        "vote = n % 2; n = vote + votes",
+        "voets = n % 2; n = voets | votes = 0",
+        "grant = true; if grant: n = 1 | granted = false",
+        "grant = True; if grant: n = 1 | granted = false",
+        "key = {n % 2}; n = len(key) | keys = {}",
     ],
     "DS0432": ["n = self.n + 1", "n, commit_index = self.n, 1"],
     "DS0433": [
@@ -131,6 +141,9 @@ CASES = {
         "let commit_idx = n + 1; n = commit_idx",
         "job = jobs[0]; n = job.size",
         "commit = n + 1; n = commit | commit_index = 1",
+        "vote = n % 2; n = vote | votes += 1",
+        "grant = n > 0; if grant: n = 1 | granted = true",
+        "key = n % 2; n = key | keys = {}",
         "_ = a.pop()",
         "for k, v in stock.items():;     n += k",
         "self.n = self.n + 1",

@@ -11,13 +11,15 @@ from collections.abc import Iterator
 from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import Tables
+from dscheck.language.keywords import PYTHON_VALUES
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.type_rules import fits, plain
-from dscheck.language.types import Unknown
+from dscheck.language.types import List, Map, Set, Type, Unknown
 
 _MIN_LETTERS = 3  # `n`, `id` and `ok` resemble too many names.
 _MIN_LETTERS_FOR_ANOTHER = 5  # One other letter turns `sent` into `seen`, and `last` into `lost`.
+_ENDINGS = ("s", "es", "d", "ed")  # of plurals and participles
 _Local = syntax.PlainValue | syntax.LocalVariable
 
 
@@ -30,9 +32,13 @@ def check_locals(ctx: Context, member: object, tables: Tables, process: str) -> 
     for local, rest in _new_locals(ctx, member):
         name = local.name.name
         a_type = tables.type_of.get(id(local if isinstance(local, syntax.LocalVariable) else local.value), Unknown())
+        is_read = syntax.Name(name) in walk(rest)
         for key, variable in variables.items():
             meant = variable.name.name
             if meant in assigned or not fits(plain(a_type), ctx.types.variables[key], ctx.declarations.ordered):
+                continue
+            is_distinct = is_read and _is_one_instance(local, meant, ctx.types.variables[key])
+            if is_distinct and meant in _assigned_in(owner.declaration):
                 continue
             if resembles(name, meant) or (_omits_words(name, meant) and meant not in _assigned_in(owner.declaration)):
                 ctx.findings.warning(
@@ -43,10 +49,22 @@ def check_locals(ctx: Context, member: object, tables: Tables, process: str) -> 
                     related=(Label(variable.name.span, "the variable"),),
                     advice=f"write `{meant}` for the variable; for a local, choose another name, or use `let` or `var`",
                 )
-        if not name.startswith("_") and syntax.Name(name) not in walk(rest):
+        if not name.startswith("_") and not is_read:
             message = f"this value of the local `{name}` is never read"
             advice = f"declare `var {name}: …` in the process to keep it, or assign to `_` to discard it"
             ctx.findings.warning("DS0431", message, local.name.span, "it ends with the step", advice=advice)
+
+
+def _is_one_instance(local: _Local, variable: str, a_type: Type) -> bool:
+    """Return whether a local names one of what a variable sums up, as with `vote` and `votes`, or `ack` and `acked`.
+
+    `vote = votes + 1`, `vote = 0` and `vote = {self}` look like updates of the variable instead.
+    """
+    if variable not in (local.name.name + ending for ending in _ENDINGS) or isinstance(plain(a_type), Set | Map | List):
+        return False
+    names = {node.name for node in walk(local.value) if isinstance(node, syntax.Name | syntax.Identifier)}
+    is_computed = not names <= {*PYTHON_VALUES, *PYTHON_VALUES.values()}
+    return is_computed and variable not in names
 
 
 def _assigned_in(code: object) -> set[str]:
