@@ -4,8 +4,10 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
+from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
 from dscheck.model_checking.engines.native.walks import coverage_of_walks
 from dscheck.model_checking.search.exploration import Coverage
+from dscheck.model_checking.verdicts.vacuity import endless_runs
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import RUN_ENDS, with_implicit_premises
 from tests.support.fixtures.native import machine, system_of
 from tests.support.fixtures.tiered_cases import one_healthy
@@ -187,6 +189,44 @@ process P:
 check one: expect holds
 """
     assert remarks_on_endless_runs(check_of(text)) == expected
+
+
+ROUNDS = """protocol Rounds
+process P[{size}]:
+    var round: 0..{last} = 0
+    timer beat
+    on start:
+        start beat
+    on timeout beat:
+        if round < {last}:
+            round = {following}
+            start beat
+final: forall p in P: p.round == {last}
+check one: expect holds
+"""
+
+
+@pytest.mark.parametrize(
+    ("size", "last", "generates_code"), [(1, 3, False), (1, 30, True), (3, 2, True)], ids=["few", "many", "symmetric"]
+)
+@pytest.mark.parametrize("is_endless", [False, True])
+def test_few_states_are_searched_for_timer_cycles_without_generated_code(
+    monkeypatch, size, last, generates_code, is_endless
+):
+    steppers = []
+    state_graph = endless_runs._state_graph
+
+    def noting_stepper(stepper, limit):
+        steppers.append(stepper)
+        return state_graph(stepper, limit)
+
+    monkeypatch.setattr(endless_runs, "_state_graph", noting_stepper)
+    following = f"round + 1 if round < {last} - 1 else 0" if is_endless else "round + 1"
+    text = ROUNDS.format(size=size, last=last, following=following)
+    if is_endless:  # Some run must end, or the warning about `final:` takes the place of the remark.
+        text = text.replace("final:", f"    action finish when round < {last}:\n        round = {last}\nfinal:")
+    assert remarks_on_endless_runs(check_of(text)) == is_endless
+    assert isinstance(steppers[-1], GeneratedStepper) == generates_code
 
 
 SETS = """protocol Sets

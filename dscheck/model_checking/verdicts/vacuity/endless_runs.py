@@ -22,6 +22,7 @@ from dataclasses import replace
 from dscheck.base.limits import SearchEnd
 from dscheck.base.source import on_one_line
 from dscheck.base.wording import listed
+from dscheck.model_checking.engines.interpreter import InterpreterStepper
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.model.lower import lower
@@ -29,6 +30,7 @@ from dscheck.model_checking.model.lowering.context import TRUE, negation
 from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.search.queries import DEADLOCK
+from dscheck.model_checking.search.stepper import Formulas, Stepper
 from dscheck.model_checking.semantics.constant_tables import with_evaluated_tables
 from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.model_checking.verdicts.vacuity.follow_up_searches import with_possible_vacuity
@@ -45,6 +47,7 @@ from dscheck.results.verdict import Caution, Outcome
 _NO_END = (DEADLOCK, RUN_ENDS)  # is in `Exploration.unexercised` if the search has found no end
 _MAX_TIMERS = 2
 _MAX_LISTED_STATES = 1000
+_MAX_INTERPRETED_STATES = 16  # Generating code for a system costs as much as interpreting about this many states.
 
 
 def with_timed_ends(check: RunningCheck, exploration: Exploration) -> Exploration:
@@ -156,19 +159,19 @@ def _repeating_timers(system: System, exploration: Exploration) -> set[str] | No
     statistics = exploration.statistics
     if exploration.end is not SearchEnd.EXHAUSTED or statistics.pruned or statistics.states > _MAX_LISTED_STATES:
         return None
-    from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
     from dscheck.model_checking.search.components import components
-    from dscheck.model_checking.search.small_searches import reachable
-    from dscheck.model_checking.search.stepper import Formulas
 
-    stepper = GeneratedStepper(system, Formulas())
+    # The search has counted reduced states, so either listing can still exceed its limit.
+    graph = None
+    if statistics.states <= _MAX_INTERPRETED_STATES:
+        graph = _state_graph(InterpreterStepper(system, Formulas()), _MAX_INTERPRETED_STATES)
+    if graph is None:
+        from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
 
-    def steps(state: State) -> Iterator[tuple[int, State]]:
-        return ((rule, stepper.normalise(raw)) for rule, raw, _, _ in stepper.edges(state) if raw is not None)
-
-    states, transitions = reachable(stepper.initial()[0], steps, _MAX_LISTED_STATES)
-    if len(states) > _MAX_LISTED_STATES:
+        graph = _state_graph(GeneratedStepper(system, Formulas()), _MAX_LISTED_STATES)
+    if graph is None:
         return None
+    states, transitions = graph
     successors: dict[State, list[State]] = {state: [] for state in states}
     for before, _, after in transitions:
         successors[before].append(after)
@@ -176,6 +179,17 @@ def _repeating_timers(system: System, exploration: Exploration) -> set[str] | No
     component_of = {state: number for number, members in numbered for state in members}
     repeated = {rule for before, rule, after in transitions if component_of[before] == component_of[after]}
     return {trigger_of(system.rules[rule])[0] for rule in repeated if system.rules[rule].kind == "timeout"}
+
+
+def _state_graph(stepper: Stepper, limit: int) -> tuple[list[State], list[tuple[State, int, State]]] | None:
+    """Return the reachable states and their transitions, each with its rule, or None if there are over `limit`."""
+    from dscheck.model_checking.search.small_searches import reachable
+
+    def steps(state: State) -> Iterator[tuple[int, State]]:
+        return ((rule, stepper.normalise(raw)) for rule, raw, _, _ in stepper.edges(state) if raw is not None)
+
+    states, transitions = reachable(stepper.initial()[0], steps, limit)
+    return (list(states), transitions) if len(states) <= limit else None
 
 
 def _final_of(system: System) -> Property | None:
