@@ -40,7 +40,7 @@ process Node[{nodes}]:
     {durable}var done: bool = false
     fair action vote when not voted:
         voted = true
-        send Vote(round) to {random.choice(["Node", "Node", "others"])}
+        send Vote(round) to {random.choice(["Node", "every Node", "others"])}
     {random.choice(["", "fair "])}action skip when round == 0 and not done:
         round = 1{random.choice(["", ", voted = false", ", voted = false, ready = false"])}
     on {random.choice([nodes - 1, 2])} Vote(r) when {random.choice(_GUARDS)} and not ready:

@@ -2,7 +2,7 @@
 
 from random import Random
 
-CLOCKS = [*[""] * 6, "drift 0.5", "physical", "physical offset 1", "monotonic", "monotonic drift 0.5"]
+CLOCKS = [*[""] * 6, "drift 0.5", "physical", "physical offset 1", "monotonic", "monotonic drift 50%"]
 TESTS = ["t > v", "t > v", "t == v", "t >= v", "not done", "not done", "v == 0", "running(alarm)"]
 CHANGES = ["done = true", "done = true", "v = max(v, 1)", "v = 2", "scratch = v"]
 REVIVALS = ["done = false", "v = 0"]

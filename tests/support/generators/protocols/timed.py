@@ -81,7 +81,7 @@ class _Builder:
         return lines + self._fault_model()
 
     def _members(self, name):
-        lines = [f"clock drift {self.pick('0.5', '0.5', '1 / 3')}"] if name == self.drifting else []
+        lines = [f"clock drift {self.pick('0.5', '50%', '1 / 3')}"] if name == self.drifting else []
         lines += ["var x: 0..2 = 0", f"durable var fuel: 0..2 = {self.pick(1, 1, 2) if self.sizes == {'A': ''} else 1}"]
         for timer in self.timers[name]:
             if timer in self.untimed:
