@@ -8,15 +8,13 @@ undecided. Take a rule which demands that each `won` follows a `voted` of the sa
 It is accepted if each win has a vote that is known to precede it, and rejected if some win has no vote that may. If the
 only vote is on another node and has the same timestamp, either may have come first, and the result is unknown.
 
-`language.rules` has already turned the rule into terms, and `logs.templates` the lines into events. The modules here do
-three jobs, and within each job the first is the one to read first:
+`language.rules` has already turned the rule into terms, and `logs.templates` the lines into events. Read in this order:
 
-- *Evaluating:* `bounds` defines the three-valued `Truth`, and `columns` holds the events. `evaluation` computes a term
-  for many bindings at once, with `aggregates`, `ordering` and `trees`. `ties` tries the orders of a few tied events.
-- *Deciding:* `checker` evaluates the negation of each claim, and weighs the result against the doubts about the log.
-  `absent_strings`, `unclear_nodes` and `undecided` are among the modules that supply these.
-- *Explaining:* `explanation` follows the rule's syntax to the failing part, with `operands`, `nearest_events` and
-  `witnesses`.
+- `checker` decides each claim of a rule in every reading of the log, and `claim_check` decides it in one.
+- `evaluating` computes the value of the claim's negation.
+- `doubting` finds the reasons not to trust that value, and builds the other readings.
+- `explaining` describes a claim that fails or may fail. It neither imports `doubting`, nor does that import it.
+- `log_facts` has what the reader knows beyond the events.
 
 A change must keep these invariants:
 

@@ -182,7 +182,7 @@ class Decider:
         checker = rules.checker(trace, file)
         supervised = partial(self._supervisor.supervised, trace)
         findings = tuple(supervised(rule, partial(checker.check, rule)) for rule in rules.rules.rules)
-        result = rules.with_counts(result_of(trace, file, findings), checker)
+        result = rules.with_counts(result_of(trace, file, findings), checker.inventory)
         return self._with_diagrams(result, trace)
 
     def _by_checks(self, trace: Trace, file: str, lines: NodeLines, log_spans: LogSpans | None) -> TraceResult:

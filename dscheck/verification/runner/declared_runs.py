@@ -260,7 +260,7 @@ def _remarks(
     reader = rule_run.reader
     trace = run.translated
     files = trace.files or (file,)
-    checker = rule_run.checker(trace, file)
+    inventory = rule_run.checker(trace, file).inventory
     unmatched: list[Template] = []
     for name in dict.fromkeys(template.event for template in rules.templates):
         wordings = [template for template in rules.templates if template.event == name]
@@ -269,14 +269,14 @@ def _remarks(
         if near_miss is not None and any(template.fields for template in wordings):
             problem = f"{near_miss.problem}\n`{name}` is declared at {declaration}."
             yield Doubt(near_miss.cause, problem, near_miss.remedy, near_miss.place)
-        elif not run.counts[name] and not checker.may_lack(name):
+        elif not run.counts[name] and not inventory.may_lack(name):
             remedy = f"Correct it (see `dscheck events`), or write `optional event {name}` if it need not occur."
             if options.finished:
                 remedy += " The run may also be stuck before that line; with `optional`, --finished checks that."
-            yield Doubt(Cause.SETUP, f"No line matches `{name}`. {checker.suggestion(name)}", remedy, declaration)
+            yield Doubt(Cause.SETUP, f"No line matches `{name}`. {inventory.suggestion(name)}", remedy, declaration)
         else:
             unmatched += (one for one in wordings if one in reader.unmatched)
-    yield from unmatched_notes(checker, unmatched)
+    yield from unmatched_notes(inventory, unmatched)
     assert rule_run.translator is not None
     for template in rules.templates:
         unreadable = (rule_run.translator.doubts.get((name, template.line)) for name in files)

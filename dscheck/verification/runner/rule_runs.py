@@ -20,7 +20,9 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.templates.reader import RuleReader
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.rules.checker import RuleChecker
+from dscheck.traces.rules.doubting.event_inventory import EventInventory
 from dscheck.traces.rules.evaluating.levels import with_traceback_warning
+from dscheck.traces.rules.log_facts import facts_of
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.verification.declared.fields import read_rule_file
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
@@ -165,7 +167,7 @@ def _combined(of_rules: TraceResult, others: TraceResult) -> TraceResult:
     return with_sorted_notes(replace(others, findings=findings, asked=asked, notes=notes, reading=reading))
 
 
-def unmatched_notes(checker: RuleChecker, templates: Sequence[Template]) -> Iterator[str]:
+def unmatched_notes(inventory: EventInventory, templates: Sequence[Template]) -> Iterator[str]:
     """Yield a note on each of some wordings that match no line. It is a detail, unless a line nearly matches.
 
     One more line names their events for an acceptance, since a reworded line could hide a violation.
@@ -173,15 +175,15 @@ def unmatched_notes(checker: RuleChecker, templates: Sequence[Template]) -> Iter
     quiet = []
     for template in templates:
         note = f'No line matches "{template.text}"'
-        if checker.is_idle(template.event):
+        if inventory.is_idle(template.event):
             yield detail(f"{note}.")
-        elif near := checker.nearly_matching(template.text):
+        elif near := inventory.nearly_matching(template.text):
             yield f'{note}; the nearest template is "{near}".'
         else:
             yield detail(f"{note}.")
             quiet.append(template.event)
     if quiet:
-        names = (f"another wording of `{name}`" if checker.has_match(name) else f"`{name}`" for name in quiet)
+        names = (f"another wording of `{name}`" if inventory.has_match(name) else f"`{name}`" for name in quiet)
         note = f"No line matches {' or '.join(dict.fromkeys(names))}, so no such event occurred."
         yield Assumption(AssumptionKind.COMPLETENESS, note, EVERY_SUBJECT)
 
@@ -217,15 +219,8 @@ class RuleRun:
         """Return the checker for a trace that `reader` has read."""
         times = with_mapped_settings(self._options.reading).times
         options = self._options
-        return RuleChecker(
-            self.rules,
-            trace,
-            self.reader,
-            file,
-            times,
-            is_finished=options.finished,
-            opens_helpers=options.opens_helpers,
-        )
+        facts = facts_of(self.reader, self.rules, trace, file, times)
+        return RuleChecker(self.rules, trace, facts, is_finished=options.finished, opens_helpers=options.opens_helpers)
 
     def phrase_choices(self, trace: Trace, file: str) -> "PhraseChoices":
         """Return what a trace that `read` has returned leaves open about the captures of several words."""
@@ -235,15 +230,15 @@ class RuleRun:
             from dscheck.verification.declared.views import DeclaredRun
 
             trace = DeclaredRun(trace, ()).for_rules()
-        return PhraseChoices(self.rules, self.reader.phrases, self.checker(trace, file).log)
+        return PhraseChoices(self.rules, self.reader.phrases, self.checker(trace, file).reading.log)
 
-    def with_counts(self, result: TraceResult, checker: RuleChecker) -> TraceResult:
+    def with_counts(self, result: TraceResult, inventory: EventInventory) -> TraceResult:
         """Add to the result of the rules the count of each event, and notes on those without matches."""
         if not any(map(is_of_rule, result.findings)):  # A limit has stopped them all.
             return result
-        counts = ", ".join(f"{count:,} `{name}`" for name, count in checker.counts.items())
+        counts = ", ".join(f"{count:,} `{name}`" for name, count in inventory.counts.items())
         reading = "; ".join(filter(None, (counts, result.reading)))
-        return replace(result, reading=reading, notes=(*self._notes(checker), *result.notes))
+        return replace(result, reading=reading, notes=(*self._notes(inventory), *result.notes))
 
     def with_traceback_warnings(self, result: TraceResult, trace: Trace) -> TraceResult:
         """Warn of an uncaught exception in a run, for each rule that should have seen it."""
@@ -269,28 +264,28 @@ class RuleRun:
         unmatched = [template for template in self.rules.templates if template in self.reader.unmatched]
         if result.outcome is not TraceOutcome.ACCEPTED or not unmatched:
             return result
-        checker = self.checker(trace, result.file)
+        inventory = self.checker(trace, result.file).inventory
         warnings = []
         for template in unmatched:
-            if checker.is_idle(template.event):
+            if inventory.is_idle(template.event):
                 continue
-            if near := checker.nearly_matching(template.text):
+            if near := inventory.nearly_matching(template.text):
                 problem = f'`{template.event}` may be mistyped: no line matches "{template.text}", but some "{near}".'
                 remedy = "Correct the template, or declare those lines as another event."
                 warnings.append(Omission("mistyped template", problem, remedy))
         return _with_warnings(result, warnings)
 
-    def _notes(self, checker: RuleChecker) -> Iterator[str]:
+    def _notes(self, inventory: EventInventory) -> Iterator[str]:
         unmatched = []
         for template in self.rules.templates:
             # The rules that need an event without any match are unknown, and say so themselves.
-            is_missing = template.event not in self.rules.optional and not checker.counts[template.event]
-            if template in self.reader.unmatched and not (is_missing and template.event in checker.used):
+            is_missing = template.event not in self.rules.optional and not inventory.counts[template.event]
+            if template in self.reader.unmatched and not (is_missing and template.event in inventory.used):
                 unmatched.append(template)
         if not self.rules.has_fields:  # Otherwise `Declarations` has these notes.
-            yield from unmatched_notes(checker, unmatched)
+            yield from unmatched_notes(inventory, unmatched)
         if self.rules.templates:
             return
         for name in sorted(self.rules.optional):
-            if not checker.counts[name]:
-                yield f"No event is `{name}`. {checker.suggestion(name)}"
+            if not inventory.counts[name]:
+                yield f"No event is `{name}`. {inventory.suggestion(name)}"

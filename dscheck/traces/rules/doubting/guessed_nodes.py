@@ -6,6 +6,7 @@ overlap, and the logs of different topics have different events.
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from dscheck.base.wording import listed
@@ -19,6 +20,7 @@ from dscheck.traces.logs.meaning.layout_advice import node_rule, varying_keys
 from dscheck.traces.logs.meaning.summary import source_name
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.origins import are_concurrent, joined
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST
 from dscheck.traces.logs.syntax.times.timestamps import SECOND
 from dscheck.traces.logs.templates.needs import OTHER_LINE
@@ -39,6 +41,12 @@ class OtherNodes(NamedTuple):
     doubt: Doubt
     joins_nodes: bool = False
     only_warns: bool = False
+
+
+def other_nodes_of(trace: Trace) -> list[OtherNodes]:
+    """Return the other nodes of a trace that was read for rules, whose events keep their streams."""
+    events = packed(trace.events)
+    return list(other_nodes(trace, lambda: events.field_values(STREAM).tolist(), partial(events.column, "action")))
 
 
 def other_nodes(

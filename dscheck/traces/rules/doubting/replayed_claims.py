@@ -23,7 +23,7 @@ from dscheck.language.rules.terms import (
 from dscheck.traces.checks.replayed_times import TimeUse, is_shared, unless_replayed
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.finding import TraceFinding
-from dscheck.traces.logs.go_tests.cache import GoCache
+from dscheck.traces.logs.go_tests.cache import noticed_cache
 from dscheck.traces.rules.evaluating.columns import Log
 from dscheck.traces.rules.evaluating.evaluation import Evaluation
 
@@ -44,8 +44,11 @@ class _Reading(NamedTuple):
     context: tuple[Term, ...]
 
 
-def unless_claim_is_replayed(finding: TraceFinding, claim: Claim, log: Log, cache: GoCache) -> TraceFinding:
+def unless_claim_is_replayed(finding: TraceFinding, claim: Claim, log: Log) -> TraceFinding:
     """Apply `unless_replayed` to the finding of one claim."""
+    cache = noticed_cache()
+    if not cache:
+        return finding
     readings = list(_readings(claim.violation, ()))
     if not readings:
         return finding

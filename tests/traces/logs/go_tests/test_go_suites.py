@@ -181,7 +181,7 @@ def test_unfinished_check_of_joined_subtests_is_unknown(tmp_path, monkeypatch):
     check = RuleChecker.check
 
     def limited(checker, name):
-        if len(checker.trace.events) > 1:
+        if len(checker.reading.trace.events) > 1:
             raise MemoryError
         return check(checker, name)
 

@@ -1,0 +1,116 @@
+"""Builds the finding of a claim that some events violate, or may violate."""
+
+from dataclasses import replace
+from typing import Any
+
+from dscheck.language.rules.terms import (
+    CUT_SHORT,
+    Claim,
+    RuleFile,
+    Variable,
+    terms_of,
+    uses,
+)
+from dscheck.traces.account import Doubt
+from dscheck.traces.events.arrays import Numbers
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.finding import (
+    AWAITED_EVENTS,
+    IRREPARABLE,
+    OFFENDERS,
+    UNDECIDED,
+    Fault,
+    TraceFinding,
+    rejected,
+    unknown,
+)
+from dscheck.traces.rules.evaluating.bounds import Truth
+from dscheck.traces.rules.evaluating.claim_terms import counted_events
+from dscheck.traces.rules.evaluating.columns import Log
+from dscheck.traces.rules.explaining.explanation import Explanation
+from dscheck.traces.rules.explaining.offenders import grouped
+from dscheck.traces.wording.rule_summaries import UNDECIDED_SUMMARY, VIOLATED_SUMMARY
+
+
+class FailedClaim:
+    """Describes the failure of one claim. The caller has decided the outcome.
+
+    Args:
+        name: the name of the claim's rule.
+        opens_helpers: explain every helper.
+    """
+
+    def __init__(
+        self, name: str, claim: Claim, rules: RuleFile, trace: Trace, log: Log, *, opens_helpers: bool
+    ) -> None:
+        self._name = name
+        self._claim = claim
+        self._rules = rules
+        self._events = trace.events
+        self._log = log
+        self._opens_helpers = opens_helpers
+        self._terms = terms_of(claim)
+
+    def rejection(
+        self, members: Numbers, truth: Truth, irreparable: Numbers, order: tuple[int, ...] = (), row: int = 0
+    ) -> TraceFinding:
+        """Report the offenders. If the claim was decided by cases, explain one `order` and its offending `row`.
+
+        An offender that is `irreparable` makes the best example.
+        """
+        offenders = members[truth.sure]
+        explained = irreparable if len(irreparable) else offenders
+        explanation = self._explanation(members[row:] if order else explained, order)
+        summary = f"{VIOLATED_SUMMARY}{self._share(offenders)}"
+        if order:
+            tied = ", ".join(str(self._log.event(position).place) for position in order)
+            summary = f"{VIOLATED_SUMMARY} in every order of {len(order)} events, such as {tied}"
+        if self._claim.variable and explanation.is_short and not order:
+            summary += self._hint(self._claim.variable, offenders)
+        data: dict[str, Any] = {OFFENDERS: self._grouped(offenders)}
+        data[UNDECIDED] = self._grouped(members[truth.possible & ~truth.sure])
+        data[AWAITED_EVENTS] = sorted(explanation.awaited)
+        if len(irreparable):
+            data[IRREPARABLE] = True
+        finding = rejected(self._name, Fault("rule", summary, explanation.witnesses.oldest_first()), data=data)
+        return replace(finding, events=explanation.witnesses.offending_first(), why=explanation.why)
+
+    def undecided(self, failing: Numbers, doubts: list[Doubt]) -> TraceFinding:
+        """Report the bindings that may violate the claim, or that do unless events are missing."""
+        explanation = self._explanation(failing)
+        summary = f"{UNDECIDED_SUMMARY}{self._share(failing)}"
+        first, *others = dict.fromkeys(doubts)
+        first = Doubt(first.cause, f"{summary}\n{first.problem}", first.remedy, first.place)
+        witnesses = explanation.witnesses
+        details = {"events": witnesses.offending_first(), "core": witnesses.oldest_first(), "why": explanation.why}
+        return unknown(self._name, "undecided", first, *others, **details, data={UNDECIDED: self._grouped(failing)})
+
+    def _explanation(self, failing: Numbers, order: tuple[int, ...] = ()) -> Explanation:
+        comments = self._rules.helper_comments
+        return Explanation(self._log, self._claim, failing, order, comments, opens_helpers=self._opens_helpers)
+
+    def _share(self, failing: Numbers) -> str:
+        if (variable := self._claim.variable) is None:
+            return ""
+        return f" for {len(failing):,} of {counted_events(len(self._log.members(variable.over)), variable)}"
+
+    def _grouped(self, positions: Numbers) -> list[dict[str, Any]]:
+        variable, _ = self._claim.by_event()
+        return grouped(self._log, self._terms, variable, positions) if variable else []
+
+    def _hint(self, variable: Variable, failing: Numbers) -> str:
+        """Suggest an exemption if only events near an end of the log lack their partners."""
+        if uses(self._terms, "elapsed", "remaining", CUT_SHORT):
+            return ""
+        members = self._log.members(variable.over)
+        margin = self._log.size // 20  # the first or last 5% of the events
+        name = variable.name
+        is_near_end = failing[0] >= min(members[-1], self._log.size - 1 - margin)
+        for is_near, end, exemption in (
+            (is_near_end, "ends", f"… or cut_short({name}, 5s, stopped)"),
+            (failing[-1] <= max(members[0], margin), "begins", f"elapsed({name}) > 5s implies …"),
+        ):
+            if is_near and marks_of(self._events, "time").any():
+                return f"\nIf the log {end} in the middle of the run, exempt such events with `{exemption}`."
+        return ""
