@@ -103,6 +103,31 @@ def test_the_import_graph_has_no_cycle() -> None:
     TopologicalSorter({name: targets - {name} for name, targets in edges.items()}).prepare()  # raises CycleError
 
 
+# The position of the kind among the arguments of each function that makes a finding.
+KIND_ARGUMENT = {"Fault": 0, "Omission": 0, "doubted": 1, "unconfirmed": 1, "unknown": 1, "unless_readings_differ": 1}
+
+
+def kinds_in(tree: ast.AST) -> Iterator[ast.expr]:
+    """Yield the expressions that become the kind of a finding, or are compared with one."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.Call(ast.Name(name), arguments) if name in KIND_ARGUMENT:
+                yield from arguments[KIND_ARGUMENT[name] :][:1]
+            case ast.Compare(ast.Attribute(ast.Name("finding" | "rejection"), "kind"), [_], [other]):
+                yield from other.elts if isinstance(other, ast.Tuple) else [other]
+
+
+@pytest.mark.second_tier
+def test_the_kind_of_a_finding_is_never_a_string_literal() -> None:
+    """A misspelt member of `FindingKind` is an error, whereas a misspelt string only makes a comparison false."""
+    packages = ("traces", "conformance", "verification", "fault_injection", "testing")
+    paths = [path for path in MODULES if path.relative_to(PACKAGE).parts[0] in packages]
+    sources = {path: text for path in paths if "dscheck.traces.finding" in (text := path.read_text("utf-8"))}
+    kinds = [(path, kind) for path, text in sources.items() for kind in kinds_in(ast.parse(text))]
+    assert kinds
+    assert not [f"{path}:{kind.lineno}" for path, kind in kinds if isinstance(kind, ast.Constant)]
+
+
 # The clocks import nothing of the rest, `@record` included, and no run of the command loads them.
 WITH_RECORDS = [path for path in MODULES if path.parent != PACKAGE / "clocks"]
 

@@ -35,6 +35,7 @@ from dscheck.traces.events.header_fields import (
 )
 from dscheck.traces.events.packed_events import kinds_of
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import may_depend_on_other_lines
 from dscheck.traces.logs.go_tests.cache import GoCache
 from dscheck.traces.logs.go_tests.saved_replays import with_saved_replays
@@ -53,7 +54,6 @@ from dscheck.verification.plain.passes import begins_as_plain_trace, recognized_
 from dscheck.verification.plain.readings import RECOGNIZED
 from dscheck.verification.runner.plain_traces import allows_recognition
 from dscheck.verification.runner.supervision import unreadable
-from dscheck.verification.runner.two_times import TWO_TIMES
 from dscheck.verification.runner.verification import verify
 
 _MAPPING = "mapping"
@@ -215,7 +215,7 @@ def _refuse_two_times(files: list[str], options: VerifyOptions) -> None:
     """Raise `UserError` if only the logger's timestamps show a violation, since a trace keeps only the field `ts`."""
     for result in verify(files, options).traces:
         for finding in result.findings:
-            if finding.kind == TWO_TIMES:
+            if finding.kind == FindingKind.TWO_TIMES:
                 raise UserError(f"{result.name}: {finding.check} is {finding.reason}")
 
 

@@ -51,7 +51,6 @@ from dscheck.conformance.name_matching import (
 )
 from dscheck.conformance.properties import Properties
 from dscheck.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
-from dscheck.conformance.search import TOO_MANY
 from dscheck.conformance.step_matcher import StepMatcher
 from dscheck.conformance.timed.observability import is_time_observable
 from dscheck.conformance.timed.settings import TimeSettings
@@ -76,7 +75,6 @@ from dscheck.traces.finding import (
     DURATIONS,
     MATCHED_RUN,
     OTHER_DESIGN,
-    STUCK,
     UNLOGGED,
     UNPRINTED,
     TraceFinding,
@@ -89,6 +87,7 @@ from dscheck.traces.finding import (
     unknown,
     without_data,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.unordered_lines import tied_places
 from dscheck.traces.wording.event_descriptions import listed_values
 
@@ -209,7 +208,7 @@ def conforms(
     try:
         finding = _with_unseen_deliveries(problem, unread)
     except UnknownName as error:
-        return unknown(NAME, "unknown node", error.doubt)
+        return unknown(NAME, FindingKind.UNKNOWN_NODE, error.doubt)
     return finding if keeps_run else without_data(finding, MATCHED_RUN, OTHER_DESIGN)
 
 
@@ -219,21 +218,23 @@ def _with_unseen_deliveries(problem: _Problem, unread: Sequence[str]) -> TraceFi
     A server that logs only its sends shows the requests that it grants, but not those that it queues.
     """
     finding = _with_unprinted_steps(problem, unread)
-    is_refused = finding.outcome is TraceOutcome.REJECTED and ("event" in finding.data or finding.kind == STUCK)
+    blames_nodes = "event" in finding.data or finding.kind == FindingKind.STUCK
+    is_refused = finding.outcome is TraceOutcome.REJECTED and blames_nodes
     if not is_refused or not (unseen := _without_deliveries(problem, finding)):
         return finding
     widened = replace(problem, unseen=unseen, effort=min(problem.effort, _UNSEEN_EFFORT))
     wider = _with_unprinted_steps(widened, unread)
     if wider.outcome is TraceOutcome.ACCEPTED and (doubt := _missing_log(widened, unread)):
-        return unconfirmed(finding, "unprinted step", doubt)
-    if wider.kind != TOO_MANY:
+        return unconfirmed(finding, FindingKind.UNPRINTED_STEP, doubt)
+    if wider.kind != FindingKind.TOO_MANY:
         return wider
-    if finding.kind == STUCK:  # Every line is explained, and the same steps after the last one do not help.
+    if finding.kind == FindingKind.STUCK:  # Every line is explained, and the same steps after the last one do not help.
         return finding
     if OPEN in wider.data:
         return wider
     cause = f"No delivery at {listed_values(sorted(unseen))} is declared, and they have too many orders to check all."
-    return unconfirmed(finding, TOO_MANY, Doubt(Cause.UNFINISHED, cause, "Log the deliveries, and declare them."))
+    doubt = Doubt(Cause.UNFINISHED, cause, "Log the deliveries, and declare them.")
+    return unconfirmed(finding, FindingKind.TOO_MANY, doubt)
 
 
 def _without_deliveries(problem: _Problem, rejection: TraceFinding) -> Collection[str]:
@@ -248,7 +249,7 @@ def _without_deliveries(problem: _Problem, rejection: TraceFinding) -> Collectio
     # The clients of a lock may print `got the lock`, although its server prints only `grants`.
     matcher = _translator(problem, ()).matcher
     data = rejection.data
-    nodes = data["nodes"] if rejection.kind == STUCK else [problem.trace.events[data["event"]].node]
+    nodes = data["nodes"] if rejection.kind == FindingKind.STUCK else [problem.trace.events[data["event"]].node]
     concerned = {actor[0] for actor in map(matcher.names.actors.get, nodes) if actor}
     recordable = Recordable(matcher, (), problem.declarations, problem.words, problem.ignored)
     return concerned & recordable.without_deliveries()
@@ -308,13 +309,13 @@ def _without_events_of_other_checks(problem: _Problem, unread: Sequence[str]) ->
     if as_steps.outcome is not TraceOutcome.REJECTED:
         return as_steps
     # A last `hold=false` that is taken for a new request also leaves a step unfinished.
-    may_be_misread = as_steps.kind != STUCK or as_steps.data[MID_STEP]
-    if may_be_misread and finding.kind == STUCK:
+    may_be_misread = as_steps.kind != FindingKind.STUCK or as_steps.data[MID_STEP]
+    if may_be_misread and finding.kind == FindingKind.STUCK:
         return _unless_holds_settle(finding, named, unread)
-    ends_mid_step = may_be_misread and as_steps.kind == STUCK
+    ends_mid_step = may_be_misread and as_steps.kind == FindingKind.STUCK
     if ends_mid_step and UNPRINTED in finding.data:
         return finding
-    return max(finding, as_steps, key=lambda rejection: (rejection.kind == STUCK, rejection.data.get("event", 0)))
+    return max(finding, as_steps, key=lambda one: (one.kind == FindingKind.STUCK, one.data.get("event", 0)))
 
 
 def _unless_holds_settle(stuck: TraceFinding, problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -328,7 +329,7 @@ def _unless_holds_settle(stuck: TraceFinding, problem: _Problem, unread: Sequenc
         return finding
     cause = "The lines with `hold` match no steps of the spec, so it is open whether the last actions took place."
     remedy = "Add `action=NAME` to their declarations, or pass --hidden NAME for those actions."
-    return unconfirmed(stuck, "assumption", Doubt(Cause.AMBIGUOUS, cause, remedy))
+    return unconfirmed(stuck, FindingKind.ASSUMPTION, Doubt(Cause.AMBIGUOUS, cause, remedy))
 
 
 def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -354,7 +355,7 @@ def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
     fields = listed_values([f"`{field.partition('.')[2]}` as `{field}`" for field in translator.flat_fields], 3)
     remedy = "Record such a field under that name, or rename it if it means something else."
     doubt = Doubt(Cause.AMBIGUOUS, f"The trace is rejected if its fields are read as in the spec: {fields}.", remedy)
-    return unconfirmed(finding, "assumption", doubt)
+    return unconfirmed(finding, FindingKind.ASSUMPTION, doubt)
 
 
 def _without_flat_events(problem: _Problem) -> _Problem:
@@ -419,17 +420,17 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
     if finding.outcome is not TraceOutcome.ACCEPTED and finding is not (first := results[0]):
         reason = f"{finding.reason}\nThis assumes that deliveries of votes are unrecorded. Otherwise:\n{first.reason}"
         finding = replace(finding, reason=reason)
-    if finding.kind == "no such name" and not _names_a_step(grouped):
+    if finding.kind == FindingKind.NO_SUCH_NAME and not _names_a_step(grouped):
         return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
     if "event" in finding.data and (doubt := matcher.ids.doubt_about(trace.events[finding.data["event"]])):
-        return doubted(replace(finding, core=()), "unbound id", doubt)
+        return doubted(replace(finding, core=()), FindingKind.UNBOUND_ID, doubt)
     is_of_program = Fact.DECLARED in trace.edges.facts or is_program_log(trace)
     if "event" in finding.data and is_of_program:
         refused = trace.events[finding.data["event"]]
         if doubt := matcher.ids.doubt_about_processes(refused, problem.distinct, matcher.recorded):
-            return unconfirmed(finding, "unbound id", doubt)
+            return unconfirmed(finding, FindingKind.UNBOUND_ID, doubt)
     if finding.outcome is TraceOutcome.REJECTED and (doubt := matcher.ids.doubt_about_binding()):
-        return unconfirmed(finding, "unbound id", doubt)
+        return unconfirmed(finding, FindingKind.UNBOUND_ID, doubt)
     readings_of_names = (f"It is assumed that {text}." for text in (*matcher.names.assumed, *matcher.ids.assumptions()))
     assumptions = [Assumption(AssumptionKind.IDENTITY, text) for text in _guessed_nodes(problem, matcher)]
     assumptions += [Assumption(AssumptionKind.READING, text) for text in readings_of_names]
@@ -502,7 +503,7 @@ def _validate_steps(
     if not initial:
         shown = ", ".join(f"{one.name} = {text_of(one.recorded)}" for one in pattern) or "no initial state at all"
         reason = f"no run of {system.protocol} starts with the header's initial values: {shown}"
-        return replace(rejected("initial", reason), counts=counts)
+        return replace(rejected(FindingKind.INITIAL, reason), counts=counts)
     properties = Properties(system if problem.invariants else replace(system, properties=()))
     if unseen := _unseen_steps(problem, matcher, grouped, hidden):
         hidden |= unseen.rules
@@ -524,16 +525,16 @@ def _validate_steps(
         place = grouped.events[grouped.detached[0]].place
         cause = f"`step_of` at {place} names no earlier delivery, so the send was matched with the step before it."
         remedy = "Record the id of that delivery, or pass --sends-only."
-        return unconfirmed(finding, "assumption", Doubt(Cause.INCOMPLETE, cause, remedy, place))
+        return unconfirmed(finding, FindingKind.ASSUMPTION, Doubt(Cause.INCOMPLETE, cause, remedy, place))
     if Fact.DECLARED in trace.edges.facts and (doubt := _undeclared_sender(finding, matcher, grouped, hidden)):
-        return doubted(finding, "no sends", doubt)
+        return doubted(finding, FindingKind.NO_SENDS, doubt)
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return finding
     coverage = coverage_of(grouped)
     if not (compared := compared_in(coverage)):
         cause = "No event names an action, a message or a variable of the spec, so any steps would match."
         remedy = "Record `action`, `kind` or `vars`, or supply them with --mapping."
-        return doubted(finding, "nothing checked", Doubt(Cause.VACUOUS, cause, remedy))
+        return doubted(finding, FindingKind.NOTHING_CHECKED, Doubt(Cause.VACUOUS, cause, remedy))
     compared += [counted(properties.count, "property", "properties")] if properties.count else []
     compared += [f"the durations within {finding.data[DURATIONS]['slack']}"] if problem.time else []
     compared += ["the end"] if finding.data.get(FINAL) else []

@@ -27,7 +27,6 @@ from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.semantics.step import Transition
 from dscheck.traces.events.progress import report_progress
 
-TOO_MANY = "too many"  # a kind of unknown finding
 _STATES_BEFORE_DIVING = 20  # of one prefix length
 _STATES_BETWEEN_REPORTS = 10_000
 _STATES_BETWEEN_COLLECTIONS = 100_000

@@ -27,7 +27,6 @@ from dscheck.conformance.moves import Moves
 from dscheck.conformance.pending_sends import announced_steps, overtaken_actions
 from dscheck.conformance.properties import Properties
 from dscheck.conformance.search import (
-    TOO_MANY,
     ConformanceSearch,
     Explanation,
     SearchLimitExceeded,
@@ -53,7 +52,6 @@ from dscheck.traces.causality.late_sends import with_early_sends
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import (
-    DURATIONS,
     PRESUMED_DOWN,
     UNPRINTED,
     TraceFinding,
@@ -63,6 +61,7 @@ from dscheck.traces.finding import (
     unconfirmed,
     unknown,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import witness
 
 # The budget of an untimed search that only explains the failure of a timed one.
@@ -132,14 +131,16 @@ class Validation:
 
         if doubt := doubt_about_timestamps(self._trace, self._grouped, time):
             untimed = self._by_searches()
-            return doubted(untimed, DURATIONS, doubt) if untimed.outcome is TraceOutcome.ACCEPTED else untimed
+            is_accepted = untimed.outcome is TraceOutcome.ACCEPTED
+            return doubted(untimed, FindingKind.DURATIONS, doubt) if is_accepted else untimed
         order = known_order(self._trace)
         if isinstance(order, NoOrder) or self._contradiction(order):
             return self._in_order(order)
         try:
             search = self._search_in(all_interleavings(self._grouped, with_early_sends(self._trace, order)))
         except TableTooLarge as error:
-            return unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, f"{error}.", "Verify a part of the trace."))
+            doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a part of the trace.")
+            return unknown(NAME, FindingKind.TOO_MANY, doubt)
         settling = self._end_check.required if self._end_check else None
         timed = TimedSearch(self._trace, self._grouped, search, time, self._initial, settling)
         aside = copy(self)
@@ -190,7 +191,7 @@ class Validation:
             return certain
         otherwise = "not" if certain.outcome is TraceOutcome.ACCEPTED else "perhaps not"
         problem = f"The trace is rejected {IF_CLOCKS_AGREE}, but {otherwise} in another order of its events."
-        return unconfirmed(finding, "no skew", Doubt(Cause.ORDER, problem, DECLARE_SKEW))
+        return unconfirmed(finding, FindingKind.NO_SKEW, Doubt(Cause.ORDER, problem, DECLARE_SKEW))
 
     def _in_order(self, order: KnownOrder | NoOrder) -> TraceFinding:
         if (finding := self._contradiction(order)) is not None:
@@ -198,7 +199,7 @@ class Validation:
         if isinstance(order, NoOrder):  # Nothing is known to be wrong with the steps.
             problem = f"The order of the events is unknown: {order.reason}."
             remedy = "Correct the vector clocks if they are invalid, or else verify a part of the trace."
-            return unknown(NAME, "no order", Doubt(Cause.ORDER, problem, remedy))
+            return unknown(NAME, FindingKind.NO_ORDER, Doubt(Cause.ORDER, problem, remedy))
         return _with_basis(self._in_partial_order(order), by_timestamps=order.times is not None)
 
     def _contradiction(self, order: KnownOrder | NoOrder) -> TraceFinding | None:
@@ -207,12 +208,12 @@ class Validation:
             if not order.cycle:
                 return None
             events = tuple(witness(self._trace.events[index]) for index in order.cycle)
-            return replace(rejected("no order", order.reason, events, by_timestamps=False), events=events)
+            return replace(rejected(FindingKind.NO_ORDER, order.reason, events, by_timestamps=False), events=events)
         certain = certain_order(self._trace) if order.contradiction else order
         if isinstance(certain, KnownOrder) and certain.contradiction:
             events = tuple(witness(self._trace.events[index]) for index in reversed(certain.contradiction))
             reason = f"the events have no order: {certain.describe_contradiction()}"
-            return replace(rejected("no order", reason, events), events=events)
+            return replace(rejected(FindingKind.NO_ORDER, reason, events), events=events)
         return None
 
     def _in_partial_order(self, logged: KnownOrder) -> TraceFinding:
@@ -231,7 +232,9 @@ class Validation:
                 lanes = replace(lanes, ranks={index: at for at, index in enumerate(logged.linear_extension.tolist())})
             return self._in_all_interleavings(lanes, finding)
         except TableTooLarge as error:
-            return _widened(finding, unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, f"{error}.", _RECORD_MORE)))
+            return _widened(
+                finding, unknown(NAME, FindingKind.TOO_MANY, Doubt(Cause.UNFINISHED, f"{error}.", _RECORD_MORE))
+            )
 
     def _in_all_interleavings(self, lanes: StepOrder, finding: TraceFinding | None) -> TraceFinding:
         """Confirm or refute the finding for one interleaving, if there is one."""
@@ -288,7 +291,7 @@ class Validation:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:
             problem = f"The search explored more than {limit} candidate executions without a result."
-            undecided = unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
+            undecided = unknown(NAME, FindingKind.TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
             return end_check.after_stop(undecided) if end_check else undecided
         return self._finding_of(search, found)
 
@@ -311,9 +314,9 @@ def _acceptance(search: ConformanceSearch, found: SearchResult) -> TraceFinding:
     if moves.pending and (answers := moves.pending.unrecorded_answers(found.furthest[0].state, moves.hidden)):
         problem = f"{protocol} sends {answers[0]} in this run, but no event sends or receives one."
         remedy = "If the program logs that message, declare its lines. If it never sends one, that is the bug."
-        return unknown(NAME, "no sends", Doubt(Cause.INCOMPLETE, problem, remedy))
+        return unknown(NAME, FindingKind.NO_SENDS, Doubt(Cause.INCOMPLETE, problem, remedy))
     if search.goal is None and (doubt := unfinished_step(search, found.furthest[0])):
-        return unknown(NAME, "unfinished step", doubt)
+        return unknown(NAME, FindingKind.UNFINISHED_STEP, doubt)
     tested = f"{counted(found.steps, 'step')} of {protocol}"
     if not (down := presumed_down(search, found.furthest[0])):
         return accepted(NAME, tested)
@@ -333,9 +336,9 @@ def _is_violation(finding: TraceFinding) -> bool:
 
 def _widened(first: TraceFinding | None, second: TraceFinding) -> TraceFinding:
     """Return the result of a wider search. If it is unknown, keep the explanation that a narrower one found."""
-    if second.kind != TOO_MANY:
+    if second.kind != FindingKind.TOO_MANY:
         return second
     if first is None or first.outcome is not TraceOutcome.REJECTED:
         return second
     problem = "The trace is rejected in the interleavings that were checked, but there are too many to check all."
-    return unconfirmed(first, TOO_MANY, Doubt(Cause.UNFINISHED, problem, second.remedy))
+    return unconfirmed(first, FindingKind.TOO_MANY, Doubt(Cause.UNFINISHED, problem, second.remedy))

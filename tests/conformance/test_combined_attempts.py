@@ -4,16 +4,16 @@ import pytest
 
 from dscheck.conformance.endings.ending import FINAL
 from dscheck.conformance.endings.verdicts import validate_finished
-from dscheck.conformance.search import TOO_MANY
-from dscheck.traces.finding import DURATIONS, STUCK
+from dscheck.traces.finding import DURATIONS
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.verification.runner.program_logs import validate_with_habits
 from tests.support.fixtures.bare_results import ACCEPTED, REJECTED, UNKNOWN, finding
 from tests.support.fixtures.conformance_records import steps_of
 from tests.support.short_traces import trace_in
 
 ENDS_WELL = finding("accepted", data={FINAL: True})
-IS_STUCK = finding("rejected", kind=STUCK)
-UNFINISHED = finding("unknown", kind=TOO_MANY)
+IS_STUCK = finding("rejected", kind=FindingKind.STUCK)
+UNFINISHED = finding("unknown", kind=FindingKind.TOO_MANY)
 
 
 @pytest.mark.parametrize(

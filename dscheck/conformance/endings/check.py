@@ -23,7 +23,8 @@ from dscheck.model_checking.engines.recordable_steps import Process
 from dscheck.model_checking.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.events.event import Place
-from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, assuming, unconfirmed, warned
+from dscheck.traces.finding import PRESUMED_DOWN, TraceFinding, TraceOutcome, assuming, unconfirmed, warned
+from dscheck.traces.finding_kinds import FindingKind
 
 
 class _Limits(NamedTuple):
@@ -168,7 +169,7 @@ class EndCheck:
             return accepted
         self._has_goal = True
         finding = repeat()
-        if finding.outcome is not TraceOutcome.REJECTED or finding.kind != STUCK:
+        if finding.outcome is not TraceOutcome.REJECTED or finding.kind != FindingKind.STUCK:
             return accepted
         undone = next(iter(finding.data[OPEN]), "`final` is false")
         text = f"The run was stopped early: {undone}. --finished would reject it."

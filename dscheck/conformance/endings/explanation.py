@@ -35,7 +35,8 @@ from dscheck.model_checking.semantics.evaluate import scope_of
 from dscheck.model_checking.semantics.explaining.comparisons import values_compared
 from dscheck.model_checking.semantics.explaining.explain import explain_formula
 from dscheck.traces.events.event import Event, Place
-from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, Witness
+from dscheck.traces.finding import MATCHED_RUN, TraceFinding, Witness
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import witness
 
 OPEN = "open"  # in the data of the rejection: what is left undone, the most telling first
@@ -144,7 +145,7 @@ class StuckRun:
             MID_STEP: bool(self._owed),
             MATCHED_RUN: self._run,
         }
-        return replace(rejected(STUCK, joined(lines), core, **data), core=tuple(core))
+        return replace(rejected(FindingKind.STUCK, joined(lines), core, **data), core=tuple(core))
 
     def _without_event(self, process: Process) -> str:
         may_crash = any(rule.kind == "crash" and rule.process == process[0] for rule in self._system.rules)

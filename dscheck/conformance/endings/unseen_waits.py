@@ -14,6 +14,7 @@ from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.layout import State
 from dscheck.traces.finding import Omission
+from dscheck.traces.finding_kinds import FindingKind
 
 
 def unseen_waits(steps: Steps, settling: Settling, end: State, waived: Collection[int]) -> Iterator[Omission]:
@@ -30,7 +31,9 @@ def unseen_waits(steps: Steps, settling: Settling, end: State, waived: Collectio
         remedy = f"Declare its line as `action={name}`"
         if messages := sorted(kinds_sent(steps.system)[at]):
             remedy += f", or the sends or deliveries of `{messages[0]}`"
-        yield Omission("unseen wait", reason, f"{remedy}. To leave such waits unchecked, pass --hidden {name}.")
+        yield Omission(
+            FindingKind.UNSEEN_WAIT, reason, f"{remedy}. To leave such waits unchecked, pass --hidden {name}."
+        )
 
 
 def unlogged_waits(
@@ -41,7 +44,9 @@ def unlogged_waits(
     if processes and processes.isdisjoint(logged) and (due := _due_step(steps, text, end, logged)):
         names = " or ".join(sorted(processes))
         reason = f"The log may end before {due}. No event is of {names}, so --finished cannot see who waits for it."
-        yield Omission("unseen wait", reason, f"Include the logs of {names}, or declare the line of that step.")
+        yield Omission(
+            FindingKind.UNSEEN_WAIT, reason, f"Include the logs of {names}, or declare the line of that step."
+        )
 
 
 def _processes_of_final(steps: Steps, settling: Settling) -> set[str]:

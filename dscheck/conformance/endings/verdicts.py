@@ -11,7 +11,6 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import (
     DURATIONS,
     PRESUMED_DOWN,
-    STUCK,
     TraceFinding,
     TraceOutcome,
     advised,
@@ -19,6 +18,7 @@ from dscheck.traces.finding import (
     doubted,
     limitations,
 )
+from dscheck.traces.finding_kinds import FindingKind
 
 _ONLY_DEADLINES = "The end state is unchecked: without a `final` that could be false, --finished checks only deadlines."
 _ONLY_IF_FINISHED = (
@@ -34,14 +34,14 @@ def validate_finished(
     if trace.header.gaps:
         problem = "Events of this trace may be missing, so it does not show how the run ends."
         doubt = Doubt(Cause.INCOMPLETE, problem, "Record every event, or omit --finished.")
-        return _doubt_acceptance(as_prefix(), "gaps", doubt)
+        return _doubt_acceptance(as_prefix(), FindingKind.GAPS, doubt)
     finding = as_finished()
-    if finding.kind == STUCK or finding.data.get(FINAL):
+    if finding.kind == FindingKind.STUCK or finding.data.get(FINAL):
         return finding
     if finding.outcome is TraceOutcome.ACCEPTED:
         if finding.data.get(DURATIONS, {}).get("is_tested"):
             return assuming(finding, *limitations(_ONLY_DEADLINES))
-        return doubted(finding, "no final", _no_final(system))
+        return doubted(finding, FindingKind.NO_FINAL, _no_final(system))
     prefix = as_prefix()
     if prefix.outcome is TraceOutcome.REJECTED:
         return prefix

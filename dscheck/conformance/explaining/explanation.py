@@ -49,7 +49,6 @@ from dscheck.traces.events.packed_events import column_of, sequence_numbers
 from dscheck.traces.finding import (
     DETAIL,
     MATCHED_RUN,
-    MISSING_SEND,
     OTHER_DESIGN,
     UNPRINTED,
     TraceFinding,
@@ -57,6 +56,7 @@ from dscheck.traces.finding import (
     Witness,
     unconfirmed,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.unordered_lines import tied_places
 from dscheck.traces.wording.event_descriptions import described, witness
 
@@ -99,10 +99,10 @@ def _allow_for_unprinted_steps(
     unprinted = UnprintedSteps(search)
     if needed := unprinted.needed_after(found.furthest):
         return replace(finding, data={**finding.data, UNPRINTED: needed})
-    if finding.kind != MISSING_SEND and (awaited := unprinted.awaited_messages(item)):
+    if finding.kind != FindingKind.MISSING_SEND and (awaited := unprinted.awaited_messages(item)):
         problem = f"This step waits for {', '.join(awaited)}, but no delivery is declared."
         remedy = "Declare the lines of the messages. If the program prints none, omit --spec."
-        return unconfirmed(finding, "no deliveries", Doubt(Cause.INCOMPLETE, problem, remedy))
+        return unconfirmed(finding, FindingKind.NO_DELIVERIES, Doubt(Cause.INCOMPLETE, problem, remedy))
     return finding
 
 
@@ -213,7 +213,9 @@ def _explain_missing_send(
     if send and send.first.message and send.first.message.peer == missing.receiver:
         roles.append((send.index, "its next send"))
     core = _witnesses(trace, [*roles, *roles_of(refusal.changes)], [item.index])
-    return rejected(MISSING_SEND, _reason(trace, search, step.item.first.event, refusal), core, refused=[refusal.lines])
+    return rejected(
+        FindingKind.MISSING_SEND, _reason(trace, search, step.item.first.event, refusal), core, refused=[refusal.lines]
+    )
 
 
 def _up_by_assumption(name: str) -> str:
@@ -285,7 +287,7 @@ def _explain_observation(
         refusal.lines = [f"{matcher.system.protocol} cannot reach the observed state after the preceding steps"]
     reason = _reason(trace, search, item.first.event, refusal)
     core = _core_of_refusal(trace, search, item, refusal, source)
-    return rejected("values", reason, core, event=item.index, refused=[[option] for option in options])
+    return rejected(FindingKind.VALUES, reason, core, event=item.index, refused=[[option] for option in options])
 
 
 def violation_finding(

@@ -26,6 +26,7 @@ from dscheck.model_checking.model.system import Rule
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
 from dscheck.model_checking.semantics.explaining.comparisons import values_compared
 from dscheck.model_checking.semantics.step import Transition
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import counted_with, shortened
 
 _OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"
@@ -59,7 +60,7 @@ class NearMiss(NamedTuple):
 
     distance: tuple[int, ...]
     lines: tuple[str, ...]
-    kind: str = "not possible"
+    kind: str = FindingKind.NOT_POSSIBLE
     unmet: tuple[Condition, ...] = ()
     requirement: str = ""
     where_required: str = ""
@@ -97,7 +98,7 @@ class _Obstacle(NamedTuple):
     text: str
     expression: Expression
     scope: EvaluationScope
-    kind: str = "not possible"
+    kind: str = FindingKind.NOT_POSSIBLE
 
 
 class NearMisses:
@@ -189,7 +190,7 @@ class NearMisses:
         else:
             names = listed(sorted({rule.name for rule in own}), _MAX_NAMES)
             text = f"{actor} has no step called `{item.first.recorded_name()}`; it has: {names}"
-        return NearMiss((_Rank.NOTHING,), (text,), "no such name")
+        return NearMiss((_Rank.NOTHING,), (text,), FindingKind.NO_SUCH_NAME)
 
     def _overtaking(self) -> Iterator[NearMiss]:
         """Explain a delivery whose message is in a FIFO channel, but not at its head."""
@@ -228,12 +229,12 @@ class NearMisses:
             text = f"{mismatches[0].what} is {mismatches[0].recorded}, but `{rule.name}` reads `now`, "
             text += f"which should exceed {least - 1}, a timestamp that this node has seen"
             if mismatches[0].is_variable:  # The value in the spec is only one of many.
-                return NearMiss(_distance(mismatches), (text,), "values")
+                return NearMiss(_distance(mismatches), (text,), FindingKind.VALUES)
         elif mismatches:
             text = f"for `{rule.name}`, {differences}"
         else:
             return NearMiss(_distance(()), (self._refused_by_messages(step),), step=step)
-        return NearMiss(_distance(mismatches), (text,), "values", step=step, mismatches=mismatches)
+        return NearMiss(_distance(mismatches), (text,), FindingKind.VALUES, step=step, mismatches=mismatches)
 
     def _refused_by_messages(self, step: Transition) -> str:
         """Explain why a transition with the recorded values does not fit the sends and deliveries before it."""
@@ -313,7 +314,7 @@ class NearMisses:
             lines = [text]
             if isinstance(self._moves.steps, FreeClockSteps) and are_timestamps(mismatches):
                 lines.append("a step reads `now` once, and it exceeds every timestamp that the node has seen")
-            yield NearMiss(_distance(mismatches), tuple(lines), "values", pending=sent, mismatches=mismatches)
+            yield NearMiss(_distance(mismatches), tuple(lines), FindingKind.VALUES, pending=sent, mismatches=mismatches)
 
     def _has_recorded_ends(self, sent: SentMessage) -> bool:
         """Return whether a message has the kind and the receiver of the recorded one."""
@@ -390,7 +391,13 @@ class NearMisses:
             recorded = self._item.first.message.fields if self._item.first.message else self._item.first.arguments
             position = str(sum(one.shown for one in rule.parameters[:at]))
             text += f" (recorded: {recorded_text(recorded.get(parameter.name, recorded.get(position)))})"
-        yield _Obstacle((_Rank.GUARD, 1), text, parameter.over, scope, "values" if at in known else "not possible")
+        yield _Obstacle(
+            (_Rank.GUARD, 1),
+            text,
+            parameter.over,
+            scope,
+            FindingKind.VALUES if at in known else FindingKind.NOT_POSSIBLE,
+        )
 
     def _false_conjunct(self, rule: Rule, scope: EvaluationScope) -> Iterator[_Obstacle]:
         if rule.kind == "arrival" and scope.bindings["message"][0] != rule.about:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from dscheck.conformance.explaining.explanation import NAME
-from dscheck.conformance.search import TOO_MANY, SearchResult
+from dscheck.conformance.search import SearchResult
 from dscheck.conformance.timed.coarse_times import with_coarse_warning
 from dscheck.conformance.timed.excuse_lengths import needed_lengths
 from dscheck.conformance.timed.execution import Execution
@@ -15,7 +15,6 @@ from dscheck.conformance.timed.search import TimedSearch
 from dscheck.conformance.timed.strategy import Outcome, with_fewer_stops
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.finding import (
-    DURATIONS,
     UNPRINTED,
     TraceFinding,
     TraceOutcome,
@@ -24,6 +23,7 @@ from dscheck.traces.finding import (
     unknown,
     warned,
 )
+from dscheck.traces.finding_kinds import FindingKind
 
 _FEWER_ORDERS = "Declare more steps, such as a broadcast's deliveries, lower --skew or --slack, or verify fewer lines."
 
@@ -60,7 +60,7 @@ def validate_with_time(
     else:
         finding = _of_unmatched_line(reading, without_time)
     if doubt and finding.outcome is TraceOutcome.REJECTED:
-        return unconfirmed(finding, DURATIONS, doubt)
+        return unconfirmed(finding, FindingKind.DURATIONS, doubt)
     return finding
 
 
@@ -138,14 +138,16 @@ def _undecided(reading: Reading, without_time: Callable[[], TraceFinding]) -> Tr
         return refusal
     if reading.blamed:
         problem = "The trace is rejected in the orders of hidden steps that were tried, but there are too many."
-        return unconfirmed(timed_rejection(reading.blamed), TOO_MANY, Doubt(Cause.UNFINISHED, problem, _FEWER_ORDERS))
+        doubt = Doubt(Cause.UNFINISHED, problem, _FEWER_ORDERS)
+        return unconfirmed(timed_rejection(reading.blamed), FindingKind.TOO_MANY, doubt)
     problem = "The search for a timed execution reached its limit without a result."
-    return unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, _FEWER_ORDERS))
+    return unknown(NAME, FindingKind.TOO_MANY, Doubt(Cause.UNFINISHED, problem, _FEWER_ORDERS))
 
 
 def _refusal(untimed: TraceFinding) -> TraceFinding | None:
     """Return the finding of the untimed searches if they fail too, whether it is rejected or unknown."""
-    is_refused = "refused" in untimed.data and untimed.kind != TOO_MANY  # Beyond the budget, the timed finding stands.
+    # Beyond the budget, the timed finding stands.
+    is_refused = "refused" in untimed.data and untimed.kind != FindingKind.TOO_MANY
     has_unmatched_step = is_refused or UNPRINTED in untimed.data
     depends_on_order = untimed.cause is Cause.ORDER  # It fails only if the clocks of two nodes agree.
     has_failed = untimed.outcome is TraceOutcome.REJECTED or has_unmatched_step or depends_on_order

@@ -19,6 +19,7 @@ from dscheck.model_checking.model.durations import Duration
 from dscheck.model_checking.model.system import Rule, System
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.finding import DURATIONS, TraceFinding, Witness, assuming, doubted, limitations
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import witness
 
 _HEAD = "this event does not fit the durations of the spec"
@@ -29,7 +30,7 @@ _MAX_LISTED = 6
 def timed_acceptance(accepted: TraceFinding, execution: Execution) -> TraceFinding:
     """Add to an acceptance what it assumes about time, or make it unknown if that was not all checked."""
     if doubt := _unchecked(execution):
-        return doubted(accepted, DURATIONS, doubt)
+        return doubted(accepted, FindingKind.DURATIONS, doubt)
     pauses = list(_pauses(execution))
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, f"It is assumed that {text}.") for text in pauses]
     assumptions += limitations(*_untested(execution))
@@ -127,7 +128,7 @@ def timed_rejection(found: Sequence[Culprit]) -> TraceFinding:
     if is_local:  # A restart of B does not explain why A logs `start` and `timeout` too far apart.
         outages = [outage for outage in outages if outage.actor == interval.subject.owner]
     if doubt := _unrecorded_restart(execution, outages, times[span.start], times[refused]):
-        return doubted(finding, DURATIONS, doubt)
+        return doubted(finding, FindingKind.DURATIONS, doubt)
     return replace(finding, data={DURATIONS: data}, diagram=diagram_of(execution, span, times, notes))
 
 
@@ -174,7 +175,7 @@ def _unrecorded_restart(execution: Execution, outages: Sequence[Outage], start: 
 
 
 def _rejection(lines: Sequence[str], core: Sequence[Witness]) -> TraceFinding:
-    return rejected(DURATIONS, "\n  ".join((_HEAD, *lines)), core)
+    return rejected(FindingKind.DURATIONS, "\n  ".join((_HEAD, *lines)), core)
 
 
 def _refused_move(culprit: Culprit) -> int:
@@ -320,7 +321,7 @@ def unexplained_rejection(search: TimedSearch, furthest: TimedExplanation) -> Tr
         lines.append(_CLOCKS_AGREE)
     finding = _rejection(lines, [refused])
     doubt = _unrecorded_restart(Execution(search, furthest), timestamps.outages, window.earliest, window.logged)
-    return doubted(finding, DURATIONS, doubt) if doubt else finding
+    return doubted(finding, FindingKind.DURATIONS, doubt) if doubt else finding
 
 
 def _is_dated_backwards(search: TimedSearch, state: TimedExplanation) -> bool:

@@ -14,8 +14,8 @@ from dscheck.conformance.timed.intervals import Interval
 from dscheck.conformance.timed.search import TimedSearch
 from dscheck.conformance.timed.strategy import can_match
 from dscheck.traces.finding import DURATIONS, Omission, TraceFinding, assuming, limitations, warned
+from dscheck.traces.finding_kinds import FindingKind
 
-NOTHING_MEASURED = "nothing measured"  # a kind of warning
 _LABELS = {True: "Measured", False: "Not measured", None: "Undecided whether measured"}
 
 
@@ -76,4 +76,4 @@ def _warning(search: TimedSearch, listing: str) -> Omission:
     else:
         cause = "no event records or depends on a timeout, a delivery or a `within`"
         remedy = 'Declare the line of a timeout `as "action=TIMER"`, or that of a delivery `as "kind=recv message=M"`.'
-    return Omission(NOTHING_MEASURED, f"--durations measured nothing: {cause}. {listing}".rstrip(), remedy)
+    return Omission(FindingKind.NOTHING_MEASURED, f"--durations measured nothing: {cause}. {listing}".rstrip(), remedy)

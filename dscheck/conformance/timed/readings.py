@@ -23,9 +23,9 @@ from dscheck.conformance.timed.search import Excuses, TimedExplanation, TimedSea
 from dscheck.conformance.timed.strategy import Outcome, prompt_search, run_searches
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.finding import Omission
+from dscheck.traces.finding_kinds import FindingKind
 
 _MAX_LISTED = 6
-LONG_EXCUSE = "long excuse"  # a kind of warning
 _EARLY_STOP = Doubt(
     Cause.INCOMPLETE,
     "The durations fit only if a node stopped some time before the line that reports its crash.",
@@ -298,12 +298,11 @@ def long_excuses(search: TimedSearch, lengths: Lengths) -> Iterator[Omission]:
     """Yield a warning for each excuse that is more likely to hide a bug, such as the suspicion of a live node."""
     if lengths.boot > MAX_ORDINARY:
         reason = f"The durations fit only if a node boots for over a minute: up to {_rounded_up(lengths.boot)}."
-        yield Omission(LONG_EXCUSE, reason, _boot_remedy(search))
+        yield Omission(FindingKind.LONG_EXCUSE, reason, _boot_remedy(search))
     if lengths.lag > MAX_ORDINARY:
         reason = f"The durations fit only if a crash is logged over a minute late: up to {_rounded_up(lengths.lag)}."
-        yield Omission(
-            LONG_EXCUSE, reason, "If the node still ran, this is a bug. Otherwise log the kill when it happens."
-        )
+        remedy = "If the node still ran, this is a bug. Otherwise log the kill when it happens."
+        yield Omission(FindingKind.LONG_EXCUSE, reason, remedy)
 
 
 def _rounded_up(nanoseconds: int) -> str:

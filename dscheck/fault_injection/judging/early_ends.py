@@ -17,6 +17,7 @@ from dscheck.fault_injection.config import RunConfig
 from dscheck.traces.checks import delivery, linearizability, mutual_exclusion, single_leader
 from dscheck.traces.events.event import GROUP_NAMES
 from dscheck.traces.finding import IRREPARABLE, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.service_names import service_of
 from dscheck.traces.options import VerifyOptions
 
@@ -26,7 +27,7 @@ _SAFETY_CHECKS = (mutual_exclusion.CHECK, single_leader.CHECK, linearizability.C
 
 def awaits_delivery(finding: TraceFinding) -> bool:
     """Return whether a finding is about a message that has not arrived."""
-    return (finding.check, finding.kind) == (delivery.CHECK, delivery.LOST)
+    return (finding.check, finding.kind) == (delivery.CHECK, FindingKind.SENT_BUT_NOT_RECEIVED)
 
 
 def stays_violated(finding: TraceFinding) -> bool:

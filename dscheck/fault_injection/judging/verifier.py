@@ -31,23 +31,22 @@ from dscheck.run_results.runs import RunOutcome, RunVerdict
 from dscheck.traces.checks import CHECKS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.finding import (
-    ALL_EXCUSED,
     AWAITED_EVENTS,
     EXAMINES_END,
     OFFENDERS,
     STOPPED_WHILE_BUSY,
-    STUCK,
     TraceFinding,
     TraceOutcome,
     is_of_rule,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport
 from dscheck.verification.runner.rule_runs import asks_for_other_checks, may_use_spec, rule_run_for
-from dscheck.verification.runner.unexamined_options import END_NOT_CHECKED, EXAMINE_THE_END
+from dscheck.verification.runner.unexamined_options import EXAMINE_THE_END
 from dscheck.verification.runner.verification import verify
 
 _ORDER_OPTIONS = ("--order", "total", "--skew", "0")  # One socket orders the lines, and one clock dates them.
@@ -142,7 +141,7 @@ class Verifier:
             arguments = (str(path), *_ORDER_OPTIONS, *end, *config.verify)
         try:
             report = self._report(arguments, seconds)
-            if not config.trace and any(finding.kind == END_NOT_CHECKED for finding in _findings(report)):
+            if not config.trace and any(finding.kind == FindingKind.END_NOT_CHECKED for finding in _findings(report)):
                 # No rule is about the end of the run, so the --finished that was added above gets a complaint.
                 arguments = (str(path), *_ORDER_OPTIONS, "--complete", *config.verify)
                 report = self._report(arguments, seconds)
@@ -233,7 +232,8 @@ def _without_advice_to_finish(finding: TraceFinding) -> TraceFinding:
         return finding
     assumptions = tuple(text for text in finding.assumptions if text != STOPPED_WHILE_BUSY)
     warnings = (
-        replace(one, remedy="Let the run last longer.") if one.kind == ALL_EXCUSED else one for one in finding.warnings
+        replace(one, remedy="Let the run last longer.") if one.kind == FindingKind.ALL_EXCUSED else one
+        for one in finding.warnings
     )
     reason = finding.reason if assumptions else finding.unconditional or finding.reason
     return replace(finding, reason=reason, assumptions=assumptions, warnings=tuple(warnings))
@@ -245,7 +245,7 @@ def _blames_lines(finding: TraceFinding, last_line: int) -> bool:
     One that counts events, or demands that one exists, may be about the faults that are still to come. Likewise, a spec
     may not have reached its final state yet.
     """
-    if finding.outcome is not TraceOutcome.REJECTED or finding.kind == STUCK:
+    if finding.outcome is not TraceOutcome.REJECTED or finding.kind == FindingKind.STUCK:
         return False
     violation = _violation(finding)
     blamed = violation.all_lines if is_of_rule(finding) else (violation.line,)
@@ -255,7 +255,7 @@ def _blames_lines(finding: TraceFinding, last_line: int) -> bool:
 def _violation(finding: TraceFinding) -> Violation:
     places = [place for group in finding.data.get(OFFENDERS, ()) for place in group["places"]]
     awaited = tuple(finding.data.get(AWAITED_EVENTS, ()))
-    is_about_end = bool(finding.data.get(EXAMINES_END)) or finding.kind == STUCK or awaits_delivery(finding)
+    is_about_end = bool(finding.data.get(EXAMINES_END)) or finding.kind == FindingKind.STUCK or awaits_delivery(finding)
     is_built_in = not is_of_rule(finding) and finding.check not in EXAMINE_THE_END
     is_irreparable = stays_violated(finding) or (is_built_in and not is_about_end)
     # The core is the lines that prove a violation. That of a built-in check may go on past the offending event, as to

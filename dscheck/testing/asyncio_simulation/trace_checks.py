@@ -28,6 +28,7 @@ from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.header_fields import header_with_field
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.readers.json_lines import read_records
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
@@ -35,9 +36,14 @@ from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
 
-_UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
-_VACUOUS_KINDS = {"no leader", "no holder", "no success", "no read", _UNCONTESTED}
+_VACUOUS_KINDS = {
+    FindingKind.NO_LEADER,
+    FindingKind.NO_HOLDER,
+    FindingKind.NO_SUCCESS,
+    FindingKind.NO_READ,
+    FindingKind.ONE_NODE,
+}
 _STEP_FIELDS = {"node", "action", "args", *STATE_FIELDS}
 _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
 _CLAIM_OF_CHECK = {single_leader.CHECK: "role", mutual_exclusion.CHECK: "hold"}
@@ -120,7 +126,7 @@ def _with_all_nodes_seen(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Accept a sole leader or lock holder. `verify` suspects missing logs, but a simulation has those of all nodes."""
     holders = {event.node for event in trace.events if event.lock is not None or "lock" in event.variables}
     has_separate_locks = finding.check == mutual_exclusion.CHECK and len(holders) > 1
-    if _kinds_of(finding) == {_UNCONTESTED} and not has_separate_locks:
+    if _kinds_of(finding) == {FindingKind.ONE_NODE} and not has_separate_locks:
         return replace(finding, outcome=TraceOutcome.ACCEPTED)
     return finding
 
@@ -278,7 +284,7 @@ class TraceChecks:
             return Verdict(unknown=f"the scenario records {skipped}")
         if trace.unparsed and finding.outcome is not TraceOutcome.REJECTED:
             return Verdict(unknown=trace.unparsed[0])
-        if not has_steps and (finding.outcome is TraceOutcome.ACCEPTED or finding.kind == "nothing checked"):
+        if not has_steps and (finding.outcome is TraceOutcome.ACCEPTED or finding.kind == FindingKind.NOTHING_CHECKED):
             return Verdict()
         notes = (*trace.notes, *self._specs.setting_notes(str(self.options.spec), trace, _NAME))
         verdict = self._verdict(TraceResult(_NAME, _NAME, trace.format, trace.why, 0, 0, (finding,), notes=notes))

@@ -32,6 +32,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, TraceHeader
 from dscheck.traces.events.header_fields import resolve_spec_path
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.catalogue import MODELS
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names
@@ -437,7 +438,7 @@ def _of_trace(expected: ExpectedTrace, result: TraceResult) -> str:
     if result.outcome is not expected.outcome:
         return f"{result.outcome}, where {expected.outcome} is expected"
     for finding in result.findings:  # A rejection outranks this finding, but the key may be part of the expectation.
-        if (finding.check, finding.kind) == (INPUT, "header"):
+        if (finding.check, finding.kind) == (INPUT, FindingKind.HEADER):
             return finding.reason.partition("\n")[0]
     rejecting = [finding for finding in result.findings if finding.outcome is TraceOutcome.REJECTED]
     if expected.by and not any(finding.check == expected.by for finding in rejecting):

@@ -21,16 +21,12 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of, require_memory
 from dscheck.traces.causality.counted_messages import Channel, channels_of
 from dscheck.traces.causality.peer_names import resolved_peers
-from dscheck.traces.causality.scalar_clocks import NOT_AFTER_SEND
-from dscheck.traces.causality.vector_rules import BACKWARDS, DANGLING, DUPLICATE, NOT_CLOSED
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of
 from dscheck.traces.finding import Fault, Witness
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import described, entries, placed
-
-COUNTED = "clock behind a send"  # the kind of fault of rule 2, if the messages have no ids
-UNCLEAR_CLOCK = "unclear clock"
 
 
 class Pair(NamedTuple):
@@ -135,14 +131,16 @@ class Clocks:
     def _going_back(self) -> Fault | None:
         before, after = self._steps
         falls = (self._values[after] < self._values[before]).any(axis=1)
-        return self._step_fault(BACKWARDS, before[falls], after[falls], "a clock should never go back")
+        return self._step_fault(FindingKind.BACKWARDS, before[falls], after[falls], "a clock should never go back")
 
     def _standing_still(self) -> Fault | None:
         if not self._is_scalar:
             return None
         before, after = self._steps
         stays = self._is_receive[after] & (self._values[after, 0] == self._values[before, 0])
-        return self._step_fault(DUPLICATE, before[stays], after[stays], "a receive should advance the clock")
+        return self._step_fault(
+            FindingKind.DUPLICATE, before[stays], after[stays], "a receive should advance the clock"
+        )
 
     def _step_fault(self, kind: str, before: Numbers, after: Numbers, rule: str) -> Fault | None:
         if not len(after):
@@ -185,7 +183,7 @@ class Clocks:
         event, send = self._events[pair.receive], self._events[pair.send]
         if messages.have_ids and pair.channel.name:
             reason = f"{self._at_clock(event)}, but its send ({send.place}) already has {self._shown(send)}"
-            return self._fault(NOT_AFTER_SEND, reason, event, send)
+            return self._fault(FindingKind.RECEIPT_NOT_AFTER_ITS_SENDING, reason, event, send)
         origin = f" from {pair.channel.sender}" if pair.channel.sender else ""
         received = f"It has then received {counted(pair.number, 'such message')}{origin}"
         if pair.number == 1:
@@ -195,7 +193,7 @@ class Clocks:
                 f"{self._at_clock(event)}. {received}, but that clock follows fewer sends: "
                 f"the one at {send.place} already has {self._shown(send)}"
             )
-        return self._fault(COUNTED, reason, event, send)
+        return self._fault(FindingKind.CLOCK_BEHIND_A_SEND, reason, event, send)
 
     def _with_too_few_sends(self, channel: Channel) -> list[Pair]:
         """Find the first receive whose vector is beyond fewer sends, of any senders, than it has had receives."""
@@ -245,7 +243,7 @@ class Clocks:
             for at in np.flatnonzero(~self._is_beyond(others, causes))[:1].tolist():
                 event, cause = self._events[int(others[at])], self._events[int(causes[at])]
                 reason = f"{self._at_clock(event)}, so it follows {placed(cause)}, which has {self._shown(cause)}"
-                return self._fault(NOT_CLOSED, reason, event, cause)
+                return self._fault(FindingKind.NOT_CAUSALLY_CLOSED, reason, event, cause)
         return None
 
     def _beyond_owner(self) -> Fault | None:
@@ -255,7 +253,7 @@ class Clocks:
             for at in ahead[:1].tolist():
                 event, last = self._events[at], self._events[int(own[-1])]
                 reason = f"{self._at_clock(event)}, but {last.node} itself only reaches {self._shown(last)}"
-                fault = self._fault(DANGLING, reason, event, last)
+                fault = self._fault(FindingKind.DANGLING_REFERENCE, reason, event, last)
                 return _doubtful(fault, Cause.INCOMPLETE, f"{reason}.", f"Include the whole log of {last.node}.")
         return None
 
@@ -269,7 +267,7 @@ class Clocks:
             return fault
         remedy = "Log the clock that the receiver has after the update."
         doubtful = _doubtful(fault, Cause.AMBIGUOUS, f"{fault.reason}. However, {habit}.", remedy)
-        return Fault(UNCLEAR_CLOCK, doubtful.reason, fault.core)
+        return Fault(FindingKind.UNCLEAR_CLOCK, doubtful.reason, fault.core)
 
     def _shows_stamps(self, messages: Messages) -> bool:
         channels = [channel for channel in messages.channels if channel.sends]

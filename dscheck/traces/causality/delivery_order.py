@@ -15,10 +15,8 @@ from dscheck.traces.causality.happens_before import HappensBefore, message_cycle
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.events.arrays import np
 from dscheck.traces.finding import Fault
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import placed, witness
-
-NOT_FIFO = "not in FIFO order"
-NOT_CAUSAL = "not in causal order"
 
 
 def first_deliveries(matching: Matching, *, once: bool = True) -> SendOf:
@@ -120,7 +118,9 @@ def _overtaking_on_channel(columns: Columns, messages: SendOf) -> Fault | None:
     if not len(overtaken):
         return None
     at = int(overtaken[np.argmin(columns.index[receipts[overtaken + 1]])])
-    return _overtaken(columns, NOT_FIFO, (sends[at], receipts[at]), (sends[at + 1], receipts[at + 1]))
+    return _overtaken(
+        columns, FindingKind.NOT_IN_FIFO_ORDER, (sends[at], receipts[at]), (sends[at + 1], receipts[at + 1])
+    )
 
 
 def causal_fault(order: HappensBefore, messages: SendOf, last_copies: SendOf | None = None) -> Fault | None:
@@ -155,7 +155,7 @@ def causal_fault(order: HappensBefore, messages: SendOf, last_copies: SendOf | N
                 second = int(wrong[np.argmin(columns.index[got[wrong]])])
                 first = int(chosen[np.flatnonzero(got[chosen] == latest[before[second]])[0]])
                 violations[int(columns.index[got[second]])] = (last[first], got[first]), (mine[second], got[second])
-    return _overtaken(columns, NOT_CAUSAL, *violations[min(violations)]) if violations else None
+    return _overtaken(columns, FindingKind.NOT_IN_CAUSAL_ORDER, *violations[min(violations)]) if violations else None
 
 
 def _overtaken(

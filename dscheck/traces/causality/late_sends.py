@@ -20,6 +20,7 @@ from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Fact, Trace
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 
 MAX_LAG = 100 * NANOSECONDS["ms"]
 
@@ -47,7 +48,7 @@ def unless_logged_late(rejection: TraceFinding, trace: Trace, check: Callable[[T
         return otherwise
     problem = "A message is received up to 100 ms before its send, which may have been logged after it happened."
     remedy = "Log each send before the message leaves, or declare the events with `as` in --rules."
-    return unconfirmed(rejection, "clocks", Doubt(Cause.ORDER, problem, remedy))
+    return unconfirmed(rejection, FindingKind.CLOCKS, Doubt(Cause.ORDER, problem, remedy))
 
 
 def with_early_sends(trace: Trace, order: KnownOrder) -> KnownOrder:

@@ -14,16 +14,12 @@ from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.time_intervals import has_declared_error, truncations
-from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents
 from dscheck.traces.finding import Fault
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import placed, witness
-
-NOT_AFTER_SEND = "receipt not after its sending"
-NOT_AFTER_CAUSE = "effect not after its cause"
-AWAY_FROM_TIME = "too far from physical time"
 
 
 def lamport_fault(trace: Trace, matching: Matching) -> tuple[Fault | None, int]:
@@ -75,12 +71,17 @@ def hybrid_time_fault(trace: Trace) -> Fault | None:
                     f"{placed(event)}: its hybrid clock says {event.hybrid[0]} at physical time "
                     f"{event.time}, {off} away; clocks that differ by at most {bound} cannot do that"
                 )
-                return Fault(AWAY_FROM_TIME, reason, (witness(event, f"{off} away from {event.time}"),))
+                return Fault(
+                    FindingKind.TOO_FAR_FROM_PHYSICAL_TIME, reason, (witness(event, f"{off} away from {event.time}"),)
+                )
     return None
 
 
 _Violation = tuple[str, int, int]  # its kind, and the indices of the effect and the cause
-_RELATIONS = {NOT_AFTER_SEND: "its send", NOT_AFTER_CAUSE: "a cause of it"}
+_RELATIONS = {
+    FindingKind.RECEIPT_NOT_AFTER_ITS_SENDING: "its send",
+    FindingKind.EFFECT_NOT_AFTER_ITS_CAUSE: "a cause of it",
+}
 
 
 def _first_violation(trace: Trace, matching: Matching, clocks: Numbers) -> _Violation | None:
@@ -92,7 +93,7 @@ def _first_violation(trace: Trace, matching: Matching, clocks: Numbers) -> _Viol
     falls = (np.diff(columns.node[rows]) == 0) & (clocks[index[1:]] <= clocks[index[:-1]])
     if falls.any():
         cause, effect = index[falls.argmax() :][:2].tolist()
-        return BACKWARDS if clocks[effect] < clocks[cause] else DUPLICATE, effect, cause
+        return FindingKind.BACKWARDS if clocks[effect] < clocks[cause] else FindingKind.DUPLICATE, effect, cause
     # If several nodes send an id, the send with the least clock is the most favourable.
     several = (got for got, sent in matching.ambiguous.items() if sent is None)
     least = {got: min(matching.candidates[got], key=clocks.__getitem__) for got in several}
@@ -100,7 +101,7 @@ def _first_violation(trace: Trace, matching: Matching, clocks: Numbers) -> _Viol
     early = np.flatnonzero(stamped[edges.deliveries] & (clocks[edges.deliveries] <= clocks[edges.sends]))
     if len(early):
         first = early[columns.row[edges.deliveries[early]].argmin()]
-        return NOT_AFTER_SEND, int(edges.deliveries[first]), int(edges.sends[first])
+        return FindingKind.RECEIPT_NOT_AFTER_ITS_SENDING, int(edges.deliveries[first]), int(edges.sends[first])
     if stamped[edges.deliveries].all() and stamped[edges.sends].all() and not columns.events.marks("vector").any():
         return None  # Every causal path consists of the edges that were just checked.
     order = happens_before(trace)
@@ -125,7 +126,7 @@ def _indirect_violation(order: HappensBefore, clocks: Numbers, stamped: Marks) -
     first = wrong[order.heights()[effects[wrong]].argmin()]
     candidates = np.flatnonzero(clocks == exceeded[first])
     cause = candidates[order.before_all(candidates, np.full(len(candidates), effects[first]))][0]
-    return NOT_AFTER_CAUSE, int(effects[first]), int(cause)
+    return FindingKind.EFFECT_NOT_AFTER_ITS_CAUSE, int(effects[first]), int(cause)
 
 
 def _fault(trace: Trace, violation: _Violation, name: str, shown: Callable[[Event], str]) -> Fault:

@@ -28,9 +28,9 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected, unconfirmed, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import placed, witness
 
-_UNKNOWN_SENDER = "unknown sender"
 _MAX_ROUNDS = 12  # of estimating clock offsets
 _REMEDY = "Record the sender in `peer`."
 
@@ -62,7 +62,10 @@ def confirmed_for_some_senders(
         problem = "Several nodes send one id, and no senders were found that fit its deliveries."
     place = trace.events[next(got for got, sent in matching_of(trace).ambiguous.items() if sent is None)].place
     return unknown(
-        finding.check, _UNKNOWN_SENDER, Doubt(Cause.AMBIGUOUS, problem, _REMEDY, place), counts=finding.counts
+        finding.check,
+        FindingKind.UNKNOWN_SENDER,
+        Doubt(Cause.AMBIGUOUS, problem, _REMEDY, place),
+        counts=finding.counts,
     )
 
 
@@ -106,7 +109,7 @@ def unless_a_copy_is_unrecorded(trace: Trace, check: Callable[[Trace], TraceFind
     doubt = Doubt(Cause.INCOMPLETE, "A send without an id may be the copy that arrived.", "Record its `msg`.")
     if in_gap:
         doubt = Doubt(Cause.INCOMPLETE, "The copy that arrived may be in a gap of the trace.", "Verify a complete one.")
-    return unconfirmed(finding, _UNKNOWN_SENDER, doubt)
+    return unconfirmed(finding, FindingKind.UNKNOWN_SENDER, doubt)
 
 
 @once_per_trace

@@ -18,13 +18,6 @@ from dscheck.traces.causality.happens_before import (
 from dscheck.traces.causality.messages import Matching
 from dscheck.traces.causality.vector_merges import Merges
 from dscheck.traces.causality.vector_rules import (
-    BACKWARDS,
-    CYCLE,
-    DANGLING,
-    DUPLICATE,
-    GAP,
-    NOT_CLOSED,
-    TOO_MUCH,
     VectorFault,
 )
 from dscheck.traces.causality.vector_sums import clock_sum
@@ -33,22 +26,32 @@ from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Fault, Witness
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import placed, witness
 
 _MAX_CLOCKS_FOR_HINT = 50_000  # Finding an earlier wrong merge copies the clocks, and cannot change the verdict.
 
 # For each kind of fault: the reason, and how the expected value bounds the entry.
 _EXPLANATIONS = {
-    GAP: ("with {found} as its own entry, but the recorded events of {node} account for {expected}", ""),
-    DUPLICATE: ("and leaves its own entry at {found}, but should increase it", ""),
-    BACKWARDS: ("and lowers the entry of {node} to {found}, but an entry should never decrease", "at least "),
-    DANGLING: ("with {found} as the entry of {node}, but {node} itself only counts to {expected}", "at most "),
-    CYCLE: ("after {other}, which knows event {found} of {node}: each would come before the other", ""),
-    NOT_CLOSED: (
+    FindingKind.GAP: ("with {found} as its own entry, but the recorded events of {node} account for {expected}", ""),
+    FindingKind.DUPLICATE: ("and leaves its own entry at {found}, but should increase it", ""),
+    FindingKind.BACKWARDS: (
+        "and lowers the entry of {node} to {found}, but an entry should never decrease",
+        "at least ",
+    ),
+    FindingKind.DANGLING_REFERENCE: (
+        "with {found} as the entry of {node}, but {node} itself only counts to {expected}",
+        "at most ",
+    ),
+    FindingKind.CYCLE: ("after {other}, which knows event {found} of {node}: each would come before the other", ""),
+    FindingKind.NOT_CAUSALLY_CLOSED: (
         "with {found} as the entry of {node}, but should have at least {expected}, as at {place}",
         "at least ",
     ),
-    TOO_MUCH: ("with {found} as the entry of {node}, but what it has received explains only {expected}", ""),
+    FindingKind.KNOWS_TOO_MUCH: (
+        "with {found} as the entry of {node}, but what it has received explains only {expected}",
+        "",
+    ),
 }
 
 
@@ -87,7 +90,7 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     if (fault := check_recorded_vectors(trace).fault) is not None:
         other = int(rows[fault.other]) if fault.other >= 0 else -1
         explained = _explained(columns, matching, rows, replace(fault, row=int(rows[fault.row]), other=other))
-        if fault.kind == NOT_CLOSED or len(rows) <= _MAX_CLOCKS_FOR_HINT:
+        if fault.kind == FindingKind.NOT_CAUSALLY_CLOSED or len(rows) <= _MAX_CLOCKS_FOR_HINT:
             explained = _with_first_wrong_merge(trace, matching, rows, fault.row, explained)
         deliveries = stamped[matching.send_of.deliveries].sum() + stamped[list(matching.candidates)].sum()
         return ClockResult(explained, int(deliveries))
@@ -115,7 +118,7 @@ def _with_first_wrong_merge(trace: Trace, matching: Matching, rows: Numbers, off
     delivery = columns.event(first.delivery)
     heading = f"The first wrong merge is where {placed(delivery)}:"
     reason = "\n".join((fault.reason, heading, *clock_sum(columns, matching, first.delivery)))
-    is_part_of_proof = fault.kind == NOT_CLOSED
+    is_part_of_proof = fault.kind == FindingKind.NOT_CAUSALLY_CLOSED
     if not is_part_of_proof or any(one.place == delivery.place for one in fault.core):
         return replace(fault, reason=reason)
     return Fault(fault.kind, reason, (*fault.core, witness(delivery, "first wrong merge")))
@@ -175,7 +178,7 @@ def _disagreement(trace: Trace, rows: Numbers, matching: Matching) -> Fault | No
             f"the clock of {placed(events[1])} needs the entry {needs[1]}, but that of {placed(events[0])} needs "
             f"{needs[0]}; no clocks for the events of {name} that lack one fit both"
         )
-        return Fault(TOO_MUCH, reason, tuple(map(witness, reversed(events))))
+        return Fault(FindingKind.KNOWS_TOO_MUCH, reason, tuple(map(witness, reversed(events))))
     return None
 
 
@@ -187,16 +190,17 @@ def _explained(columns: Columns, matching: Matching, rows: Numbers, fault: Vecto
     def with_entry(event: Event, remark: str = "") -> Witness:
         return witness(event, "" if event.vector is None else f"{node}: {event.vector.get(node, 0)}{remark}")
 
-    core = [with_entry(offender, "" if fault.kind == CYCLE else f", expected {bound}{fault.expected}")]
-    if fault.kind == TOO_MUCH and fault.row not in columns.starts:
+    core = [with_entry(offender, "" if fault.kind == FindingKind.CYCLE else f", expected {bound}{fault.expected}")]
+    if fault.kind == FindingKind.KNOWS_TOO_MUCH and fault.row not in columns.starts:
         core.append(with_entry(columns.event(fault.row - 1)))
     if fault.other >= 0:
         core.append(with_entry(columns.event(fault.other)))
     place = core[-1].place
     other = f"{core[-1].text} ({place})"
     is_counted = (columns.node[rows] == fault.column) & (columns.recorded_vectors[:, fault.column] == fault.expected)
-    for row in rows[is_counted].tolist() if fault.kind in (NOT_CLOSED, DANGLING) else ():
-        role = "missing from its past" if fault.kind == NOT_CLOSED else f"the last event of {node}"
+    refers_to_event = fault.kind in (FindingKind.NOT_CAUSALLY_CLOSED, FindingKind.DANGLING_REFERENCE)
+    for row in rows[is_counted & refers_to_event].tolist():
+        role = "missing from its past" if fault.kind == FindingKind.NOT_CAUSALLY_CLOSED else f"the last event of {node}"
         if row != fault.other:
             core.append(witness(columns.event(row), role))
     reason = template.format(node=node, found=fault.found, expected=fault.expected, other=other, place=place)

@@ -11,10 +11,11 @@ from dscheck.traces.causality.columns import TableTooLarge, columns_of, require_
 from dscheck.traces.causality.happens_before import HappensBefore, happens_before, may_receive
 from dscheck.traces.causality.messages import Matching
 from dscheck.traces.causality.possible_sends import possible_sends
-from dscheck.traces.causality.vector_rules import CYCLE, DANGLING, GAP, NOT_CLOSED, TOO_MUCH, VectorFault
+from dscheck.traces.causality.vector_rules import VectorFault
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.finding_kinds import FindingKind
 
 _UNKNOWN_SOURCE = -2  # what the event received is not recorded
 _NOTHING_RECEIVED = -1
@@ -175,7 +176,14 @@ class Merges:
         for first in range(0, len(rows), _CHUNK):
             for fault in self._faults(rows[first : first + _CHUNK]):
                 faults.setdefault(fault.kind, fault)
-        return next((faults[kind] for kind in (GAP, DANGLING, CYCLE, NOT_CLOSED, TOO_MUCH) if kind in faults), None)
+        precedence = (
+            FindingKind.GAP,
+            FindingKind.DANGLING_REFERENCE,
+            FindingKind.CYCLE,
+            FindingKind.NOT_CAUSALLY_CLOSED,
+            FindingKind.KNOWS_TOO_MUCH,
+        )
+        return next((faults[kind] for kind in precedence if kind in faults), None)
 
     def _faults(self, rows: Numbers) -> Iterator[VectorFault]:
         source = self._source[rows]
@@ -196,10 +204,10 @@ class Merges:
             at = int(cyclic.argmax())
             row, node = int(rows[at]), int(own[1][at])
             other = source[at] if least_sent[at, node] >= mine[at, node] else row - 1
-            yield VectorFault(CYCLE, row, node, int(least[at, node]), int(other), int(mine[at, node]) - 1)
+            yield VectorFault(FindingKind.CYCLE, row, node, int(least[at, node]), int(other), int(mine[at, node]) - 1)
         if (lacks := mine < least).any():
             is_sent = (least_sent == least)[own[0], lacks.argmax(axis=1)]
-            yield from faults(NOT_CLOSED, lacks, least, np.where(is_sent, source, rows - 1))
+            yield from faults(FindingKind.NOT_CAUSALLY_CLOSED, lacks, least, np.where(is_sent, source, rows - 1))
         exceeds = mine > most
         exceeds[own] = False
         exceeds[source == _UNKNOWN_SOURCE] = False
@@ -209,14 +217,14 @@ class Merges:
             # A missing send with the same id may have brought the surplus, if that includes a missing event.
             at_row, column = np.nonzero(exceeds)
             exceeds[at_row[~self._are_recorded(column, mine[at_row, column])]] = False
-        yield from faults(TOO_MUCH, exceeds, most, source)
+        yield from faults(FindingKind.KNOWS_TOO_MUCH, exceeds, most, source)
         if not self._is_whole and not self._gaps:
             skips = np.zeros(mine.shape, bool)
             skips[own] = mine[own] > most_before[own] + 1
-            yield from faults(GAP, skips, most_before + 1, np.where(most_before[own] > 0, rows - 1, -1))
+            yield from faults(FindingKind.GAP, skips, most_before + 1, np.where(most_before[own] > 0, rows - 1, -1))
             starts = self._columns.starts
             sizes = np.broadcast_to(np.minimum(np.diff(starts), self._most_own[starts[1:] - 1]), mine.shape)
-            yield from faults(DANGLING, mine > sizes, sizes, np.full(len(rows), -1))
+            yield from faults(FindingKind.DANGLING_REFERENCE, mine > sizes, sizes, np.full(len(rows), -1))
             yield from self._unclosed_references(rows, (mine > least_before) & (mine <= sizes))
 
     def _are_recorded(self, nodes: Numbers, entries: Numbers) -> Marks:
@@ -247,4 +255,6 @@ class Merges:
         if (lacks := mine < least).any():
             bad, entry = divmod(int(lacks.argmax()), lacks.shape[1])
             found, expected = int(mine[bad, entry]), int(least[bad, entry])
-            yield VectorFault(NOT_CLOSED, int(rows[at[bad]]), entry, found, int(counted[bad]), expected)
+            yield VectorFault(
+                FindingKind.NOT_CAUSALLY_CLOSED, int(rows[at[bad]]), entry, found, int(counted[bad]), expected
+            )

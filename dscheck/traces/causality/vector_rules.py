@@ -13,15 +13,16 @@ from collections.abc import Iterator
 
 from dscheck.base.record import record
 from dscheck.traces.events.arrays import Matrix, Numbers, np
+from dscheck.traces.finding_kinds import FindingKind
 
-GAP = "gap"
-DUPLICATE = "duplicate"
-BACKWARDS = "backwards"
-DANGLING = "dangling reference"
-CYCLE = "cycle"
-NOT_CLOSED = "not causally closed"
-TOO_MUCH = "knows too much"
-_PRECEDENCE = (BACKWARDS, DANGLING, CYCLE, NOT_CLOSED, TOO_MUCH)  # earlier errors can cause later ones
+# Earlier errors can cause later ones.
+_PRECEDENCE = (
+    FindingKind.BACKWARDS,
+    FindingKind.DANGLING_REFERENCE,
+    FindingKind.CYCLE,
+    FindingKind.NOT_CAUSALLY_CLOSED,
+    FindingKind.KNOWS_TOO_MUCH,
+)
 
 _MAX_MISSING = 10
 _CHUNK = 1 << 13  # rows at a time: the working set stays in the processor's cache
@@ -32,10 +33,10 @@ class VectorFault:
     """An invalid clock entry.
 
     Attributes:
-        kind: GAP, DUPLICATE, BACKWARDS, DANGLING, CYCLE, NOT_CLOSED or TOO_MUCH.
+        kind: `gap`, `duplicate`, or one of `_PRECEDENCE`.
         found: the value at `row` and `column`.
         other: the row that it conflicts with (the previous event, the referenced event or the send), or -1.
-        expected: the exact value, a lower bound (BACKWARDS, NOT_CLOSED) or an upper bound.
+        expected: the exact value, a lower bound (`backwards`, `not causally closed`) or an upper bound.
     """
 
     kind: str
@@ -82,7 +83,7 @@ def check_vectors(vectors: Matrix, starts: Numbers, *, gaps: bool = False) -> Ve
         if (fell := block < before).any():
             cell = np.argwhere(fell)[0]
             row, found, least = first + int(cell[0]), int(block[*cell]), int(before[*cell])
-            faults.append(VectorFault(BACKWARDS, row, int(cell[1]), found, row - 1, least))
+            faults.append(VectorFault(FindingKind.BACKWARDS, row, int(cell[1]), found, row - 1, least))
         grew = block > before
         grew[:, node] = False
         at, column = np.divmod(np.flatnonzero(grew), block.shape[1])
@@ -96,7 +97,11 @@ def check_vectors(vectors: Matrix, starts: Numbers, *, gaps: bool = False) -> Ve
             missing += [(int(column[one]), int(value[one])) for one in lost[: _MAX_MISSING - len(missing)]]
         for one in () if gaps else lost[:1]:
             size = int(np.diff(starts)[column[one]])
-            faults.append(VectorFault(DANGLING, first + int(at[one]), int(column[one]), int(value[one]), -1, size))
+            faults.append(
+                VectorFault(
+                    FindingKind.DANGLING_REFERENCE, first + int(at[one]), int(column[one]), int(value[one]), -1, size
+                )
+            )
         faults += _reference_faults(vectors, node, first + at[has_cause], causes[has_cause])
     worst = min(faults, key=lambda one: _PRECEDENCE.index(one.kind), default=None)
     return VectorResult(worst, learned, tuple(missing), missing_count)
@@ -110,7 +115,13 @@ def _own_entry_fault(nodes: Numbers, own: Numbers, *, gaps: bool) -> VectorFault
         return None
     falls = own < before
     row = int((falls if falls.any() else is_wrong).argmax())
-    kind = BACKWARDS if falls[row] else GAP if own[row] > before[row] or is_first[row] else DUPLICATE
+    kind = (
+        FindingKind.BACKWARDS
+        if falls[row]
+        else FindingKind.GAP
+        if own[row] > before[row] or is_first[row]
+        else FindingKind.DUPLICATE
+    )
     return VectorFault(
         kind, row, int(nodes[row]), int(own[row]), -1 if is_first[row] else row - 1, int(before[row]) + 1
     )
@@ -144,10 +155,12 @@ def _reference_faults(vectors: Matrix, node: int, effects: Numbers, causes: Numb
     known = vectors.take(causes, axis=0)  # several times faster than indexing, for narrow rows
     mine = vectors.take(effects, axis=0)
     for at in np.flatnonzero(known[:, node] >= mine[:, node])[:1]:
-        yield VectorFault(CYCLE, int(effects[at]), node, int(known[at, node]), int(causes[at]), int(mine[at, node]) - 1)
+        yield VectorFault(
+            FindingKind.CYCLE, int(effects[at]), node, int(known[at, node]), int(causes[at]), int(mine[at, node]) - 1
+        )
     lacks = known > mine
     lacks[:, node] = False
     if lacks.any():
         bad, column = np.argwhere(lacks)[0].tolist()
         found, least = int(mine[bad, column]), int(known[bad, column])
-        yield VectorFault(NOT_CLOSED, int(effects[bad]), column, found, int(causes[bad]), least)
+        yield VectorFault(FindingKind.NOT_CAUSALLY_CLOSED, int(effects[bad]), column, found, int(causes[bad]), least)

@@ -20,8 +20,7 @@ from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import CoarseLines, Place, Trace
 from dscheck.traces.events.packed_events import Numbering, at_nodes, packed
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
-
-WHOLE_SECONDS = "whole seconds"  # a kind of warning, and of unknown finding
+from dscheck.traces.finding_kinds import FindingKind
 
 
 def without_fraction(trace: Trace) -> Marks:
@@ -141,5 +140,5 @@ def doubt_at(trace: Trace, places: Iterable[Place]) -> Doubt:
 def needing_fine_reading(finding: TraceFinding, doubt: Doubt) -> TraceFinding:
     """Add a warning to an acceptance, or make a rejection unknown."""
     if finding.outcome is TraceOutcome.REJECTED:
-        return unconfirmed(finding, WHOLE_SECONDS, doubt)
-    return warned(finding, Omission(WHOLE_SECONDS, doubt.problem, doubt.remedy, place=doubt.place))
+        return unconfirmed(finding, FindingKind.WHOLE_SECONDS, doubt)
+    return warned(finding, Omission(FindingKind.WHOLE_SECONDS, doubt.problem, doubt.remedy, place=doubt.place))

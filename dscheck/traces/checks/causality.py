@@ -52,10 +52,7 @@ from dscheck.traces.causality.possible_sends import has_partial_vectors, possibl
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
-from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.versions.checker import VersionResult, check_versions
-from dscheck.traces.causality.versions.comparison import UNKNOWN_SIBLING
-from dscheck.traces.causality.versions.inclusion import UNRECORDED
 from dscheck.traces.causality.versions.operations import paired_operations
 from dscheck.traces.causality.versions.records import VERSION_FIELDS, unknown_functions
 from dscheck.traces.checks.definition import TraceCheck
@@ -65,15 +62,16 @@ from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import counted_with, listed_values, placed, witness
 
 CHECK = "causality"
-EFFECT_FIRST = "effect before cause"
-TOO_LARGE = "too large"
-_CLOCKS = "clocks"
-_AMBIGUOUS = "ambiguous send"
-_NO_ENTRY = "no own entry"
-_DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS, _NO_ENTRY)  # the kinds of fault whose reason is a `Doubt`
+_DOUBTS = (
+    FindingKind.UNRECORDED_WRITES,
+    FindingKind.CLOCKS,
+    FindingKind.AMBIGUOUS_SEND,
+    FindingKind.NO_OWN_ENTRY,
+)  # the kinds of fault whose reason is a `Doubt`
 _OWN_IDS = "Give each send its own id."
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # Finding the culprit takes one check per suspect, and cannot change the verdict.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
@@ -84,7 +82,9 @@ _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 def check(trace: Trace) -> TraceFinding:
     """Check all logical clocks of a trace. With `gaps` in the header, accept whatever missing events could explain."""
     trace = with_one_clock_per_broadcast(trace, "lamport", "hybrid", "vector")
-    return unless_a_copy_is_unrecorded(trace, partial(confirmed_for_some_senders, check=_check, cycle_kind=CYCLE))
+    return unless_a_copy_is_unrecorded(
+        trace, partial(confirmed_for_some_senders, check=_check, cycle_kind=FindingKind.CYCLE)
+    )
 
 
 def _check(trace: Trace) -> TraceFinding:
@@ -116,7 +116,7 @@ def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
         sends = possible_sends(trace)
         if not sends.allow_together(sends.earliest(matching_of(trace).edges(), assumed=False), assumed=True):
             doubt = Doubt(Cause.AMBIGUOUS, "The copies that vector clocks prove do not fit other clocks.", _OWN_IDS)
-            return unknown(CHECK, _AMBIGUOUS, doubt, counts=finding.counts)
+            return unknown(CHECK, FindingKind.AMBIGUOUS_SEND, doubt, counts=finding.counts)
     return assuming(finding, *skew_assumptions(trace))
 
 
@@ -127,7 +127,7 @@ def _doubtful(fault: Fault, kind: str, cause: Cause, clause: str, remedy: str) -
 
 
 def _unless_clocks_differ(fault: Fault) -> Fault:
-    return _doubtful(fault, _CLOCKS, Cause.ORDER, IF_CLOCKS_AGREE, DECLARE_SKEW)
+    return _doubtful(fault, FindingKind.CLOCKS, Cause.ORDER, IF_CLOCKS_AGREE, DECLARE_SKEW)
 
 
 def _undecided(fault: Fault, counts: Mapping[str, int]) -> TraceFinding:
@@ -147,7 +147,7 @@ def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
         for at in np.flatnonzero(times.before(effects, causes))[:1]:
             effect, cause = columns.event(effects[at]), columns.event(causes[at])
             reason = f"{placed(effect)} happens after {placed(cause)}, but precedes it by the recorded times"
-            return Fault(EFFECT_FIRST, reason, (witness(effect, "effect"), witness(cause, "cause")))
+            return Fault(FindingKind.EFFECT_BEFORE_CAUSE, reason, (witness(effect, "effect"), witness(cause, "cause")))
     return hybrid_time_fault(trace) if assumed and trace.header.drift_ppm is None else None
 
 
@@ -187,7 +187,7 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     try:
         fault = _clock_fault(trace, columns, matching, counts, unchecked, data)
         if fault is None or fault.kind in _DOUBTS:
-            uses_vectors = "vector clocks" in counts and not (fault and fault.kind == _NO_ENTRY)
+            uses_vectors = "vector clocks" in counts and not (fault and fault.kind == FindingKind.NO_OWN_ENTRY)
             fault = (
                 _sequence_fault(trace, columns)
                 or _order_fault(trace, columns, matching, counts, uses_vectors=uses_vectors)
@@ -195,7 +195,7 @@ def _check_clocks(trace: Trace) -> TraceFinding:
             )
     except TableTooLarge as error:
         doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a shorter trace, or use a machine with more memory.")
-        return unknown(CHECK, TOO_LARGE, doubt, counts=counts)
+        return unknown(CHECK, FindingKind.TOO_LARGE, doubt, counts=counts)
     if fault is not None:
         fault_in_doubt = _as_doubtful(trace, fault)
         return _undecided(fault_in_doubt, counts) if fault_in_doubt else rejected(CHECK, fault, counts, data)
@@ -211,15 +211,17 @@ def _as_doubtful(trace: Trace, fault: Fault) -> Fault | None:
     """Return a fault with the reason to doubt it, or None if it is certain."""
     if fault.kind in _DOUBTS:
         return fault
-    if fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
+    if fault.kind == FindingKind.KNOWS_TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
         clause = "but the trace records sends and no delivery"
-        return _doubtful(fault, TOO_MUCH, Cause.INCOMPLETE, clause, "Record them, or pass --sends-only.")
-    is_gap_at_start = fault.kind == GAP and len(fault.core) == 1  # The first event of a node has `seq=7`.
+        return _doubtful(
+            fault, FindingKind.KNOWS_TOO_MUCH, Cause.INCOMPLETE, clause, "Record them, or pass --sends-only."
+        )
+    is_gap_at_start = fault.kind == FindingKind.GAP and len(fault.core) == 1  # The first event of a node has `seq=7`.
     may_begin_later = trace.is_guessed and not is_complete(trace)
     if is_gap_at_start and may_begin_later:
         clause = "unless the log begins later or `seq` counts something else"
         remedy = f"Pass --gaps, or write `seq = null` in a mapping file. {IF_COMPLETE}"
-        return _doubtful(fault, GAP, Cause.INCOMPLETE, clause, remedy)
+        return _doubtful(fault, FindingKind.GAP, Cause.INCOMPLETE, clause, remedy)
     return None
 
 
@@ -295,11 +297,11 @@ def _unless_entry_is_misnamed(trace: Trace, fault: Fault) -> Fault:
     names = packed(trace.events).clock_names()
     nodes = {*trace.header.nodes, *nodes_in(trace.events)}
     others = [name for name in names if name not in nodes]
-    if fault.kind != GAP or first.node in names or not others:
+    if fault.kind != FindingKind.GAP or first.node in names or not others:
         return fault
     problem = f"No vector clock has an entry for the node {first.node}, and no node is called {listed_values(others)}."
     remedy = "Name each node as the clocks do, with `node=` after `as` or in a mapping file."
-    return Fault(_NO_ENTRY, Doubt(Cause.AMBIGUOUS, problem, remedy), (replace(first, role=""),))
+    return Fault(FindingKind.NO_OWN_ENTRY, Doubt(Cause.AMBIGUOUS, problem, remedy), (replace(first, role=""),))
 
 
 def _versions_without_key(trace: Trace) -> int:
@@ -340,7 +342,7 @@ def _versions_of_any_copy(trace: Trace) -> VersionResult:
     can_have_arrived = copies and possible_sends(trace).allow_together(copies, assumed=False)
     if can_have_arrived and not _versions(trace, copies).fault:
         clause = "unless a later copy of a message has arrived"
-        return result._replace(fault=_doubtful(fault, _AMBIGUOUS, Cause.AMBIGUOUS, clause, _OWN_IDS))
+        return result._replace(fault=_doubtful(fault, FindingKind.AMBIGUOUS_SEND, Cause.AMBIGUOUS, clause, _OWN_IDS))
     return result
 
 
@@ -380,12 +382,16 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
     result = checked(before(certain_order(trace)))
     fault = result.fault
-    if fault is not None and fault.kind == UNKNOWN_SIBLING and None in matching.ambiguous.values():
+    if fault is not None and fault.kind == FindingKind.SIBLING_FROM_NOWHERE and None in matching.ambiguous.values():
         store = next(event for event in trace.events if event.place == fault.core[0].place)
         unexplained = (trace.events[got] for got in matching.candidates.keys() - copies.keys() - alike.keys())
         if any(got.node == store.node and got.seq < store.seq for got in unexplained):
             fault = _doubtful(
-                fault, _AMBIGUOUS, Cause.AMBIGUOUS, "unless a delivery brought it", "Record the sender in `peer`."
+                fault,
+                FindingKind.AMBIGUOUS_SEND,
+                Cause.AMBIGUOUS,
+                "unless a delivery brought it",
+                "Record the sender in `peer`.",
             )
     assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
@@ -394,7 +400,7 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     if fault is None and (by_lines := order_by_lines(trace)) is not None:
         fault = checked(before(by_lines)).fault
         fault = fault and _doubtful(
-            fault, _CLOCKS, Cause.ORDER, "if the lines are in real-time order", declare_order(trace)
+            fault, FindingKind.CLOCKS, Cause.ORDER, "if the lines are in real-time order", declare_order(trace)
         )
     return result._replace(fault=fault)
 
@@ -441,14 +447,16 @@ def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
     previous = None if first_of_node[row] else columns.event(row - 1)
     if previous is not None and event.seq == previous.seq:
         reason = f"two events of {event.node} have sequence number {event.seq}: {previous.place} and {event.place}"
-        return Fault(DUPLICATE, reason, (witness(event), witness(previous)))
+        return Fault(FindingKind.DUPLICATE, reason, (witness(event), witness(previous)))
     after = "is its first" if previous is None else f"follows event {previous.seq} ({previous.place})"
     reason = (
         f"{placed(event)} is event {event.seq} of {event.node} and {after}: events are missing, and "
         "the header does not declare `gaps`"
     )
     core = (witness(event, f"event {event.seq}"),)
-    return Fault(GAP, reason, core if previous is None else (*core, witness(previous, f"event {previous.seq}")))
+    return Fault(
+        FindingKind.GAP, reason, core if previous is None else (*core, witness(previous, f"event {previous.seq}"))
+    )
 
 
 def _order_fault(
@@ -465,7 +473,7 @@ def _order_fault(
         if cyclic is None and mixes_clocks_and_messages:
             cyclic = happens_before(trace)
         if isinstance(cyclic, NoOrder) and cyclic.cycle:
-            return cyclic.fault(trace, CYCLE)
+            return cyclic.fault(trace, FindingKind.CYCLE)
     if trace.header.order == "per-node":
         return None
     # By transitivity, it suffices to compare immediate causes.
@@ -485,7 +493,7 @@ def _order_fault(
         f"the trace declares {trace.header.order} order, but {placed(event)} happens "
         f"after {placed(cause)}, which appears later in the file"
     )
-    return Fault(EFFECT_FIRST, reason, (witness(event, "effect"), witness(cause, "cause")))
+    return Fault(FindingKind.EFFECT_BEFORE_CAUSE, reason, (witness(event, "effect"), witness(cause, "cause")))
 
 
 DEFINITION = TraceCheck(

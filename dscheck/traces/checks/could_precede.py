@@ -27,6 +27,7 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, Witness, accepted, rejected, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
@@ -35,9 +36,6 @@ from dscheck.traces.wording.event_descriptions import described, placed
 from dscheck.traces.wording.time_formatting import format_duration
 
 CHECK = "could-precede"
-IMPOSSIBLE = "impossible"
-POSSIBLE = "possible"
-CERTAIN = "certain"
 _MAX_SHOWN = 4
 
 
@@ -53,13 +51,13 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         problem = "; ".join(at for at in (one, two) if isinstance(at, str))
         problem = problem or f"`{first}` and `{second}` are the same event"
         remedy = "Name each event as :LINE, FILE:LINE, NODE#NUMBER or by its action."
-        return unknown(CHECK, "which event", Doubt(Cause.SETUP, f"{problem}.", remedy))
+        return unknown(CHECK, FindingKind.WHICH_EVENT, Doubt(Cause.SETUP, f"{problem}.", remedy))
     system = time_system(trace, clock_model(trace))
     solved = system.solved()
     if isinstance(solved, NegativeCycle):
         doubt = Doubt(Cause.SETUP, "The timestamps contradict the bounds.", "Run the clock-bounds check for details.")
         core = witnesses(system, steps_of(system, solved.bounds, cycle=True))
-        return unknown(CHECK, "contradiction", doubt, events=core, core=core)
+        return unknown(CHECK, FindingKind.CONTRADICTION, doubt, events=core, core=core)
     real = RealTime(system, solved)
     unit = trace.header.unit
     most = real.most_between(one, two)
@@ -68,22 +66,22 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     way = (one, two)
     order = certain_order(trace)
     if isinstance(order, NoOrder) and order.cycle:
-        return unknown(CHECK, "contradiction", order.doubt())
+        return unknown(CHECK, FindingKind.CONTRADICTION, order.doubt())
     is_cause = isinstance(order, KnownOrder) and order.before(one, two)
     if is_cause and most == 0:
-        kind = CERTAIN
+        kind = FindingKind.CERTAIN
         verdict = f"yes, certainly: {placed(earlier)} precedes {placed(later)}, although no time passed between them"
     elif most is not None and most <= 0:
-        kind = IMPOSSIBLE
+        kind = FindingKind.IMPOSSIBLE
         relation = f"at least {format_duration(-most, unit)} before" if most else "not after"
         verdict = f"no: {placed(later)} was certainly {relation} {placed(earlier)}"
     elif least is not None and least < 0:
-        kind, way = CERTAIN, (two, one)
+        kind, way = FindingKind.CERTAIN, (two, one)
         verdict = (
             f"yes, certainly: {placed(earlier)} was at least {format_duration(-least, unit)} before {placed(later)}"
         )
     else:
-        kind = POSSIBLE
+        kind = FindingKind.POSSIBLE
         by = f"by up to {format_duration(most, unit)}" if most is not None else "by an unbounded amount"
         back = f"by up to {format_duration(least, unit)}" if least else "by an unbounded amount"
         verdict = f"yes: {placed(earlier)} can have been before {placed(later)}, {by}"
@@ -93,12 +91,12 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         verdict += f". By the bounds:{describe_steps(system, steps)}"
     core = _core(trace, one, two, witnesses(system, steps))
     refuted = f"{placed(earlier)} cannot have been before {placed(later)}"
-    if kind == POSSIBLE and not is_cause and _is_impossible_if_clocks_agree(trace, one, two):
+    if kind == FindingKind.POSSIBLE and not is_cause and _is_impossible_if_clocks_agree(trace, one, two):
         doubt = Doubt(Cause.ORDER, f"{refuted} {IF_CLOCKS_AGREE}.", DECLARE_SKEW)
-        return unknown(CHECK, "clocks", doubt, events=core[:2], core=core[:2])
-    if kind == POSSIBLE and (by_lines := order_by_lines(trace)) is not None and by_lines.before(two, one):
+        return unknown(CHECK, FindingKind.CLOCKS, doubt, events=core[:2], core=core[:2])
+    if kind == FindingKind.POSSIBLE and (by_lines := order_by_lines(trace)) is not None and by_lines.before(two, one):
         doubt = Doubt(Cause.ORDER, f"{refuted} if the operations are in real-time order.", declare_order(trace))
-        return unknown(CHECK, "order", doubt, events=core[:2], core=core[:2])
+        return unknown(CHECK, FindingKind.ORDER, doubt, events=core[:2], core=core[:2])
     data: dict[str, Any] = {
         "first": {"file": earlier.place.file, "line": earlier.place.line},
         "second": {"file": later.place.file, "line": later.place.line},
@@ -109,7 +107,7 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     }
     counts = {"events": len(trace.events), "bounds": len(system.why)}
     evidence = Evidence(len(trace.events), (), system.omissions)
-    if kind == IMPOSSIBLE:
+    if kind == FindingKind.IMPOSSIBLE:
         return replace(rejected(CHECK, Fault(kind, verdict, core), counts, data), evidence=evidence)
     # The answer and its proof are what the user asked for, so they are not shortened.
     return accepted(CHECK, verdict, events=core, core=core, kind=kind, counts=counts, data=data, evidence=evidence)

@@ -15,8 +15,6 @@ from dscheck.base.wording import counted, hint
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.delivery_order import (
-    NOT_CAUSAL,
-    NOT_FIFO,
     causal_fault,
     distinct_copies,
     fifo_fault,
@@ -72,20 +70,14 @@ from dscheck.traces.finding import (
     rejected,
     with_omissions,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import DELIVERY_WORDS, DeliveryWord, VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.wording.event_descriptions import counted_with, placed, witness
 
 CHECK = "delivery"
-UNSENT = "received but not sent"
-MISDELIVERED = "wrong peer"
-LOST = "sent but not received"
-SENT_TWICE = "sent twice"
-RECEIVED_TWICE = "received twice"
-EARLY = "received before sent"
-NOT_ORDERED = "not ordered"
-UNIDENTIFIED = "unidentified messages"
+_OF_ORDER = (FindingKind.RECEIVED_BEFORE_SENT, FindingKind.NOT_IN_FIFO_ORDER, FindingKind.NOT_IN_CAUSAL_ORDER)
 _MULTICAST = Assumption(
     AssumptionKind.IDENTITY, "An id that several nodes receive is a multicast; --delivery single-consumer forbids it."
 )
@@ -147,13 +139,13 @@ def check(trace: Trace, *guarantees: DeliveryWord) -> TraceFinding:
             if not choice_breaks_bounds:
                 return finding
             doubt = Doubt(Cause.ORDER, "The timestamps contradict their bounds.", DECLARE_SKEW)
-            return doubted(finding, "clocks", doubt)
+            return doubted(finding, FindingKind.CLOCKS, doubt)
 
-        return confirmed_for_some_senders(given, run, cycle_kind=EARLY)
+        return confirmed_for_some_senders(given, run, cycle_kind=FindingKind.RECEIVED_BEFORE_SENT)
 
     finding = confirmed(trace)
     # Another copy can explain when a message arrived, but not how often.
-    return unless_a_copy_is_unrecorded(trace, confirmed) if finding.kind in (EARLY, NOT_FIFO, NOT_CAUSAL) else finding
+    return unless_a_copy_is_unrecorded(trace, confirmed) if finding.kind in _OF_ORDER else finding
 
 
 def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
@@ -198,7 +190,7 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
         or (multicast if single_consumer else None)
-        or _one_end(trace, LOST, certainly_lost, "receives it", "never received")
+        or _one_end(trace, FindingKind.SENT_BUT_NOT_RECEIVED, certainly_lost, "receives it", "never received")
         or (orders.fifo if fifo else None)
         or (orders.causal if causal else None)
     )
@@ -208,18 +200,20 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         "causal": orders.causal is None and not orders.undecided and not unordered,
     }
     if fault is not None:
-        if fault.kind in (UNSENT, LOST) and trace.node_logs:
+        if fault.kind in (FindingKind.RECEIVED_BUT_NOT_SENT, FindingKind.SENT_BUT_NOT_RECEIVED) and trace.node_logs:
             fault = replace(fault, reason=f"{fault.reason}\n{IF_LINES_ARE_MISSING}")
         return rejected(CHECK, fault, counts, kept | ({"by_timestamps": True} if fault is too_early else {}))
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if in_order else ())]
-    omissions += window.omissions(trace, UNSENT)
+    omissions += window.omissions(trace, FindingKind.RECEIVED_BUT_NOT_SENT)
     must_pair_copies = lossless and once and matching.candidates  # Several sends have one id.
     if must_pair_copies and not omissions and not messages.without_sender:
         omissions += _unexplained_copies(trace, matching, fifo=in_order, causal=causal)
     if not (is_send.any() or trace.header.gaps):
         reason = "The trace records deliveries but no send, so it cannot show that they were sent."
         remedy = "Include the logs of the senders, or pass --gaps to check the rest."
-        omissions.insert(0, Omission("no sends", reason, remedy, place=trace.events[int(is_delivery.argmax())].place))
+        omissions.insert(
+            0, Omission(FindingKind.NO_SENDS, reason, remedy, place=trace.events[int(is_delivery.argmax())].place)
+        )
     may_hide_second_consumer = single_consumer and (messages.without_sender or len(messages.anonymous_deliveries))
     if may_hide_second_consumer:
         omissions += unordered
@@ -235,7 +229,7 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         if causal and _late_copy_may_overtake(trace):
             orders = replace(orders, undecided=_WHICH_COPY)
     if causal and (doubt := orders.undecided):
-        omissions.append(Omission(NOT_ORDERED, doubt.problem, doubt.remedy, doubt.cause))
+        omissions.append(Omission(FindingKind.NOT_ORDERED, doubt.problem, doubt.remedy, doubt.cause))
     assumptions = [*skew_assumptions(trace), *([_MULTICAST] if multicast else ())]
     assumptions += limitations(*_unchecked(messages, in_order=in_order))
     assumptions += window.assumptions(trace)
@@ -246,7 +240,9 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
 
 
 def _unless_clocks_differ(fault: Fault) -> Omission:
-    return Omission("clocks", f"{fault.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW, Cause.ORDER, fault.core[0].place)
+    return Omission(
+        FindingKind.CLOCKS, f"{fault.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW, Cause.ORDER, fault.core[0].place
+    )
 
 
 def _orders(trace: Trace, *, once: bool, assumed: bool) -> _Orders:
@@ -366,7 +362,13 @@ def _unexplained_copies(trace: Trace, matching: Matching, *, fifo: bool, causal:
         left = shared.difference(earliest.sends.tolist()) or shared
     if left:
         reason = f"{placed(trace.events[min(left)])}, and no delivery was found that can belong to this send."
-        yield Omission(LOST, reason, "Record its receiver in `peer`.", Cause.AMBIGUOUS, trace.events[min(left)].place)
+        yield Omission(
+            FindingKind.SENT_BUT_NOT_RECEIVED,
+            reason,
+            "Record its receiver in `peer`.",
+            Cause.AMBIGUOUS,
+            trace.events[min(left)].place,
+        )
 
 
 def _without_partner(trace: Trace, ends: Sequence[int], anonymous: Numbers) -> Sequence[int]:
@@ -386,23 +388,23 @@ def _unmatched(
     for event in (events[at] for at in messages.matching.unconfirmed[:1]):
         reason = f"{placed(event)}, but `{event.peer}` has no events, so another node may have taken its place."
         remedy = "Record node names in `peer`, or translate them with --mapping."
-        yield Omission(MISDELIVERED, reason, remedy, Cause.AMBIGUOUS, event.place)
+        yield Omission(FindingKind.WRONG_PEER, reason, remedy, Cause.AMBIGUOUS, event.place)
     for event in (events[at] for at in unsent[:1]):
         reason = f"{placed(event)}, which only a send without an id explains."
-        yield Omission(UNIDENTIFIED, reason, _RECORD_IDS, place=event.place)
+        yield Omission(FindingKind.UNIDENTIFIED_MESSAGES, reason, _RECORD_IDS, place=event.place)
     if lossless and len(messages.anonymous):
         yield _anonymous(messages)
     elif lost:
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
         remedy = "The trace has gaps: verify a complete one." if messages.trace.header.gaps else COLLECT_OR_DECLARE
-        yield Omission(LOST, reason, remedy, place=events[lost[0]].place)
+        yield Omission(FindingKind.SENT_BUT_NOT_RECEIVED, reason, remedy, place=events[lost[0]].place)
     if not lossless:
         return
     nodes = columns_of(messages.trace).nodes
     for at in incomplete_broadcasts(packed(events), messages.matching, nodes)[:1].tolist():
         reason = f"{placed(events[at])}, but not every other node receives it."
         remedy = "If it was not meant for all, record one send for each receiver."
-        yield Omission(LOST, reason, remedy, Cause.AMBIGUOUS, events[at].place)
+        yield Omission(FindingKind.SENT_BUT_NOT_RECEIVED, reason, remedy, Cause.AMBIGUOUS, events[at].place)
 
 
 def _unordered(messages: _Messages) -> Iterator[Omission]:
@@ -412,16 +414,23 @@ def _unordered(messages: _Messages) -> Iterator[Omission]:
         yield _anonymous(messages)
     for at in messages.without_sender[:1]:
         reason = f"{placed(events[at])}, which several nodes send, so its order is not checked."
-        yield Omission(NOT_ORDERED, reason, "Record the sender in `peer`.", Cause.AMBIGUOUS, events[at].place)
+        yield Omission(
+            FindingKind.NOT_ORDERED, reason, "Record the sender in `peer`.", Cause.AMBIGUOUS, events[at].place
+        )
     for at in messages.matching.unsent[:1]:
         reason = f"{placed(events[at])} without a recorded send, so its order is not checked."
-        yield Omission(NOT_ORDERED, reason, _RECORD_IDS, place=events[at].place)
+        yield Omission(FindingKind.NOT_ORDERED, reason, _RECORD_IDS, place=events[at].place)
 
 
 def _anonymous(messages: _Messages) -> Omission:
     subject = counted_with(len(messages.anonymous), "event", "sends or receives", "send or receive")
     first = messages.trace.events[int(messages.anonymous[0])].place
-    return Omission(UNIDENTIFIED, f"{subject} a message without an id, the first at {first}.", _RECORD_IDS, place=first)
+    return Omission(
+        FindingKind.UNIDENTIFIED_MESSAGES,
+        f"{subject} a message without an id, the first at {first}.",
+        _RECORD_IDS,
+        place=first,
+    )
 
 
 def _tested(matching: Matching, kept: Mapping[str, bool], sends: int) -> str:
@@ -449,10 +458,12 @@ def _unsent(trace: Trace, deliveries: Sequence[int]) -> Fault | None:
     got = trace.events[deliveries[0]]
     same_id = packed(trace.events).messages_among({got.msg}) & kinds_of(trace.events, ("send",))
     if not same_id.any():
-        return _one_end(trace, UNSENT, deliveries, "sends that message", "never sent")
+        return _one_end(trace, FindingKind.RECEIVED_BUT_NOT_SENT, deliveries, "sends that message", "never sent")
     sent = trace.events[int(same_id.argmax())]
     reason = f"{placed(got)}, but {placed(sent)}: the two ends name different nodes"
-    return Fault(MISDELIVERED, reason, (witness(got, "not this message"), witness(sent, "the send with that id")))
+    return Fault(
+        FindingKind.WRONG_PEER, reason, (witness(got, "not this message"), witness(sent, "the send with that id"))
+    )
 
 
 def _one_end(trace: Trace, kind: str, indices: Sequence[int], missing: str, role: str) -> Fault | None:
@@ -466,7 +477,7 @@ def _one_end(trace: Trace, kind: str, indices: Sequence[int], missing: str, role
 
 
 def _repeated(trace: Trace, matching: Matching) -> Fault | None:
-    for kind, pairs in ((SENT_TWICE, matching.repeated), (RECEIVED_TWICE, matching.again)):
+    for kind, pairs in ((FindingKind.SENT_TWICE, matching.repeated), (FindingKind.RECEIVED_TWICE, matching.again)):
         if pairs:
             first, again = (trace.events[index] for index in pairs[0])
             reason = f"{placed(again)}, as it did before ({first.place})"
@@ -491,7 +502,9 @@ def _second_consumer(trace: Trace, matching: Matching) -> Fault | None:
         other = first.setdefault((got.msg, sent.node if sent else got.peer), got)
         if other.node != got.node:
             reason = f"{placed(got)}, which {other.node} receives too ({other.place})"
-            return Fault(RECEIVED_TWICE, reason, (witness(got, "second consumer"), witness(other, "first consumer")))
+            return Fault(
+                FindingKind.RECEIVED_TWICE, reason, (witness(got, "second consumer"), witness(other, "first consumer"))
+            )
     return None
 
 
@@ -504,7 +517,7 @@ def _early(trace: Trace) -> Fault | None:
     if isinstance(order, HappensBefore):
         return _early_by(trace, "happens-before", order.rows_before)
     cyclic = order if order.cycle else message_cycle(columns, matching_of(trace).edges())
-    return None if cyclic is None else cyclic.fault(trace, EARLY)
+    return None if cyclic is None else cyclic.fault(trace, FindingKind.RECEIVED_BEFORE_SENT)
 
 
 def _early_by_timestamps(trace: Trace, *, assumed: bool) -> Fault | Omission | None:
@@ -518,7 +531,7 @@ def _early_by_timestamps(trace: Trace, *, assumed: bool) -> Fault | Omission | N
     if fault and marks_of(trace.events, "vector").any() and check_recorded_vectors(trace).fault:
         reason = "The vector clocks are invalid, and the order that they give contradicts the timestamps."
         remedy = "Correct the vector clocks first; the `causality` check shows what is wrong."
-        return Omission("clocks", reason, remedy, Cause.ORDER, fault.core[0].place)
+        return Omission(FindingKind.CLOCKS, reason, remedy, Cause.ORDER, fault.core[0].place)
     return fault
 
 
@@ -535,7 +548,7 @@ def _early_by(trace: Trace, source: str, is_before: Callable[[Numbers, Numbers],
     for delivery, send in chain(early.items(), of_several):
         got, sent = trace.events[delivery], trace.events[send]
         reason = f"{placed(got)} before {placed(sent)}, by {source}"
-        return Fault(EARLY, reason, (witness(got, "too early"), witness(sent, "its send")))
+        return Fault(FindingKind.RECEIVED_BEFORE_SENT, reason, (witness(got, "too early"), witness(sent, "its send")))
     return None
 
 

@@ -18,7 +18,6 @@ from dscheck.traces.causality.history_order import (
 )
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import (
-    MALFORMED,
     ONLY_NULL,
     PreparedHistory,
     assumptions_of,
@@ -50,6 +49,7 @@ from dscheck.traces.finding import (
     limitations,
     unknown,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.isolation.anomalies import UNWRITTEN_VALUE
 from dscheck.traces.histories.isolation.dependencies import Dependencies
 from dscheck.traces.histories.isolation.explanation import anomaly_name, explain
@@ -69,9 +69,10 @@ from dscheck.traces.options import STRICT, IsolationLevel, VerifyOptions
 from dscheck.traces.wording.event_descriptions import listed_values
 
 CHECK = "isolation"
-UNTRACEABLE = "no dependency graph"
 
-_NO_READS = Omission("no success", "No successful transaction read anything.", "Record reads too.", Cause.VACUOUS)
+_NO_READS = Omission(
+    FindingKind.NO_SUCCESS, "No successful transaction read anything.", "Record reads too.", Cause.VACUOUS
+)
 _SEVERAL_OBJECTS = Doubt(
     Cause.AMBIGUOUS,
     "The transactions differ in `key`, which may or may not mean separate databases.",
@@ -126,13 +127,18 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
             else:
                 known = Dependencies(observations, (table.outcomes == OK).tolist())
                 if trace.header.gaps and {read.name for read in known.invalid_reads} == {UNWRITTEN_VALUE}:
-                    return unknown(CHECK, "gaps", _MISSING_WRITER)
+                    return unknown(CHECK, FindingKind.GAPS, _MISSING_WRITER)
                 del observations  # the lists that were read take most of the memory
                 verdicts = Verdicts(session_order=session_order)
                 verdicts.decide(known, table, level, seconds)
     except Untraceable as error:
         data = {"repeated values": True} if isinstance(error, RepeatedValue) else {}
-        return unknown(CHECK, UNTRACEABLE, Doubt(Cause.AMBIGUOUS if data else Cause.SETUP, *error.args), data=data)
+        return unknown(
+            CHECK,
+            FindingKind.NO_DEPENDENCY_GRAPH,
+            Doubt(Cause.AMBIGUOUS if data else Cause.SETUP, *error.args),
+            data=data,
+        )
     evidence = Evidence(table.event_count, table.functions(), omissions)
     finding = replace(_finding(trace, table, verdicts, level), counts=counts, evidence=evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
@@ -160,13 +166,17 @@ def _validated(trace: Trace, table: OperationTable, options: VerifyOptions) -> P
         for first in table.distinct.representatives:
             if steps_in(first.argument):
                 problem = f"The value at {first.invoked} has micro-operations, but others do not."
-                return unknown(CHECK, MALFORMED, Doubt(Cause.AMBIGUOUS, problem, "Record all as `txn`.", first.invoked))
+                return unknown(
+                    CHECK,
+                    FindingKind.MALFORMED_HISTORY,
+                    Doubt(Cause.AMBIGUOUS, problem, "Record all as `txn`.", first.invoked),
+                )
     if options.isolation == "causal" and is_plain(table):
         return prepare(CHECK, trace, REGISTER.name, replace(options, strict_null=True))
     if _has_several_objects(table):
-        return unknown(CHECK, "several objects", _SEVERAL_OBJECTS)
+        return unknown(CHECK, FindingKind.SEVERAL_OBJECTS, _SEVERAL_OBJECTS)
     doubt = next(_why_not_transactions(table), None)
-    return unknown(CHECK, UNTRACEABLE, doubt) if doubt else None
+    return unknown(CHECK, FindingKind.NO_DEPENDENCY_GRAPH, doubt) if doubt else None
 
 
 def _counts(table: OperationTable, keys: int) -> dict[str, int]:
@@ -228,10 +238,10 @@ def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: Iso
         doubt = Doubt(
             Cause.ORDER, "The real-time order is uncertain.", TimeRemedy("Record timestamps from one clock in `ts`.")
         )
-        kind, doubt = "order", why_files_overlap(trace) or doubt
+        kind, doubt = FindingKind.ORDER, why_files_overlap(trace) or doubt
     else:
         remedy = "Raise --timeout, or append unique values to lists."
-        kind, doubt = "budget", Doubt(Cause.UNFINISHED, "The search ran out of time.", remedy)
+        kind, doubt = FindingKind.BUDGET, Doubt(Cause.UNFINISHED, "The search ran out of time.", remedy)
     return replace(unknown(CHECK, kind, doubt, data=data), reason=f"{doubt}\n{summary}")
 
 

@@ -34,6 +34,7 @@ from dscheck.traces.finding import (
     unconfirmed,
     with_omissions,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.linearizability.formatting import key_label, location, witness
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.versions import Version, Versions, reads_of, updates_of
@@ -56,9 +57,9 @@ class _FinalRead(NamedTuple):
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     finding = unless_unordered(trace, _check(trace, options))
     if finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace):
-        return unconfirmed(finding, "order", too_close(trace))
+        return unconfirmed(finding, FindingKind.ORDER, too_close(trace))
     if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps:
-        return unconfirmed(finding, "gaps", _GAPS)
+        return unconfirmed(finding, FindingKind.GAPS, _GAPS)
     return finding
 
 
@@ -126,13 +127,15 @@ def _fault(losses: list[tuple[_FinalRead, list[Version]]]) -> Fault:
         reason += f" That read has seen {format_value(lost.shown)} of the same transaction."
     if len(keys) > 1:
         reason += f"\n{len(keys):,} keys have lost a commit: {listed(keys, _MAX_LISTED)}."
-    return Fault("lost write", reason, (witness(read.operation, f"misses {value}"), witness(lost.proof, "committed")))
+    return Fault(
+        FindingKind.LOST_WRITE, reason, (witness(read.operation, f"misses {value}"), witness(lost.proof, "committed"))
+    )
 
 
 def _omissions(versions: Versions, reads: list[_FinalRead]) -> Iterator[Omission]:
     if versions.repeated is not None:
         reason = f"The transaction at {versions.repeated.invoked} writes a value that its key has had before."
-        yield Omission("repeated value", reason, "Give each update of a key its own value.", Cause.AMBIGUOUS)
+        yield Omission(FindingKind.REPEATED_VALUE, reason, "Give each update of a key its own value.", Cause.AMBIGUOUS)
     starts = {read.key: read.start for read in reads}
     unread = [
         key_label(key)
@@ -142,7 +145,7 @@ def _omissions(versions: Versions, reads: list[_FinalRead]) -> Iterator[Omission
     if unread or not reads:
         where = f" of {listed(unread, _MAX_LISTED)}" if unread else ""
         remedy = 'After the last commit, read every key, and mark those transactions with "final?": true.'
-        yield Omission("no read", f"No final read follows the commits{where}.", remedy, Cause.VACUOUS)
+        yield Omission(FindingKind.NO_READ, f"No final read follows the commits{where}.", remedy, Cause.VACUOUS)
 
 
 DEFINITION = TraceCheck(

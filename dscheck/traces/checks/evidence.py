@@ -65,7 +65,6 @@ from dscheck.traces.events.packed_events import (
 )
 from dscheck.traces.events.recorded_values import parts_of
 from dscheck.traces.finding import (
-    MISSING_FIELD,
     Evidence,
     Omission,
     TraceFinding,
@@ -76,6 +75,7 @@ from dscheck.traces.finding import (
     unknown,
     with_omissions,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.logs.syntax.times.time_bases import MIXED_AT, scale_name, time_bases_of
 from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_DATE, NO_YEAR
@@ -85,10 +85,7 @@ from dscheck.traces.wording.event_descriptions import counted_with, listed_value
 from dscheck.traces.wording.time_formatting import format_duration
 
 INPUT = "input"  # the name of findings about the input as a whole
-UNPARSED = "unparsed lines"
 
-_ONE_NODE = "one node"
-_NOTHING_CHECKED = "nothing checked"
 _SUPPLY_FIELD = "Record the missing field, supply it with --mapping, or select other checks with --checks."
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
@@ -139,7 +136,7 @@ def _lone_fields(trace: Trace) -> list[_LoneField]:
             place = events[int(lacking.argmax())].place
             text = f"{subject} `{field}` but no {companion}, the first at {place}."
             remedy = TimeRemedy(_SUPPLY_FIELD) if field == "ts_err" else _SUPPLY_FIELD
-            omission = Omission(MISSING_FIELD, text, remedy, place=place)
+            omission = Omission(FindingKind.MISSING_FIELD, text, remedy, place=place)
             is_tolerated = not for_all and bool((having & complete).any())
             found.append(_LoneField(checks, omission, is_tolerated))
 
@@ -180,11 +177,11 @@ def require_evidence(
             reason = "there is only one client, and linearizability has checked its lock operations"
             reviewed[position] = TraceFinding(finding.check, TraceOutcome.NOT_ASKED, reason)
     if doubts := [doubt for doubt in map(as_doubt, trace.unparsed) if _matters(trace, doubt, reviewed)]:
-        reviewed.append(unknown(INPUT, UNPARSED, *doubts))
+        reviewed.append(unknown(INPUT, FindingKind.UNPARSED_LINES, *doubts))
     elif causality.CHECK not in required and _only_own_clocks_checked(trace, reviewed):
         problem = "Only the clocks that the recorder generated were checked, and they say nothing about the system."
         remedy = "Record operations, messages, locks or roles, or name a spec with --spec."
-        reviewed.append(unknown(INPUT, _NOTHING_CHECKED, Doubt(Cause.VACUOUS, problem, remedy)))
+        reviewed.append(unknown(INPUT, FindingKind.NOTHING_CHECKED, Doubt(Cause.VACUOUS, problem, remedy)))
     return tuple(reviewed)
 
 
@@ -196,7 +193,7 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
     if is_rejected:
         for entry in trace.unparsed:
             if isinstance(entry, IdentityDoubt) and entry.subjects & subjects_of(finding.check):
-                return unconfirmed(finding, "confused values", entry)
+                return unconfirmed(finding, FindingKind.CONFUSED_VALUES, entry)
     if is_rejected or finding.outcome is TraceOutcome.UNKNOWN:
         return finding
     evidence = finding.evidence or Evidence(0)
@@ -209,7 +206,9 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
     needs_comparison = is_required and not only_allows_duplicates
     if needs_comparison and not omissions and (lack := _lack_of(trace, finding)):
         remedy = "Pass the logs of all nodes together, or those of a longer run."
-        omissions.append(Omission(_NOTHING_CHECKED, f"There is nothing to compare: {lack}.", remedy, Cause.VACUOUS))
+        omissions.append(
+            Omission(FindingKind.NOTHING_CHECKED, f"There is nothing to compare: {lack}.", remedy, Cause.VACUOUS)
+        )
     is_required_but_skipped = is_required and finding.outcome is TraceOutcome.NOT_ASKED
     if is_required_but_skipped and not omissions:
         remedy = "Log what it needs, name those fields with --mapping, or select other checks."
@@ -255,14 +254,15 @@ def unless_confused(
             from dscheck.traces.events.confused_values import RECORD_PLAIN_VALUES
 
             problem = str(reason).removesuffix(f" {RECORD_PLAIN_VALUES}")  # A recording saves both as one string.
-            return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, problem, RECORD_PLAIN_VALUES))
+            doubt = Doubt(Cause.AMBIGUOUS, problem, RECORD_PLAIN_VALUES)
+            return unknown(finding.check, FindingKind.CONFUSED_VALUES, doubt)
     compares_copies = not has_own_model and trace.format != "records"
     if initial is not UNSET and compares_copies:
         for part, simpler in parts_of(initial):
             if simpler is part and equals_no_copy(part):
                 name = type(part).__name__
                 reason = f"`{name}` in the initial value has no `__eq__`, so no recorded copy equals it."
-                return unknown(finding.check, "confused values", Doubt(Cause.SETUP, reason, "Use an id."))
+                return unknown(finding.check, FindingKind.CONFUSED_VALUES, Doubt(Cause.SETUP, reason, "Use an id."))
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return finding
     return with_lossy_value(finding, example or _unmarked_example(trace, options))
@@ -357,16 +357,16 @@ def _doubts_of_order(trace: Trace, finding: TraceFinding) -> Iterator[tuple[str,
     differ_within_node = uses_own_times and any(MIXED_AT in scale for scale in scales)
     differ_between_nodes = len(scales) > 1 and _compares_times(trace, finding)  # n1 logs UTC, and n2 local time.
     if differ_within_node or differ_between_nodes:
-        yield "incomparable times", _why_incomparable(scales)
+        yield FindingKind.INCOMPARABLE_TIMES, _why_incomparable(scales)
     needs_doubted_unit = trace.unit_doubt and (uses_drift or _compares_times(trace, finding))
     if needs_doubted_unit:
-        yield "incomparable times", Doubt(Cause.ORDER, trace.unit_doubt, "")
+        yield FindingKind.INCOMPARABLE_TIMES, Doubt(Cause.ORDER, trace.unit_doubt, "")
     if (overlap := why_files_overlap(trace)) and _needs_order_of_nodes(trace, finding):
-        yield "order", overlap
+        yield FindingKind.ORDER, overlap
     is_accepted_by_times = finding.outcome is TraceOutcome.ACCEPTED and _compares_times(trace, finding)
     if is_accepted_by_times and (skew := ordinary_skew(trace)):
         problem = f"Messages show that the clocks differ by {format_duration(skew, trace.header.unit)}."
-        yield "clocks", Doubt(Cause.ORDER, problem, DECLARE_SKEW)
+        yield FindingKind.CLOCKS, Doubt(Cause.ORDER, problem, DECLARE_SKEW)
 
 
 def _compares_times(trace: Trace, finding: TraceFinding) -> bool:
@@ -424,25 +424,27 @@ def _misreadings(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     if trace.unread_time and assumes_line_order:
         reason = f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards."
         remedy: str = TimeRemedy(or_total_order(trace, "Read it with a mapping file that sets `ts`"))
-        yield Omission(MISSING_FIELD, reason, remedy, Cause.ORDER)
+        yield Omission(FindingKind.MISSING_FIELD, reason, remedy, Cause.ORDER)
     if (event := repeated_number(trace)) is not None:
         reason = f"Two events of {event.node} have the number {event.seq}, the second at {event.place}."
-        yield Omission("order", reason, "Continue `seq` after a restart, or omit it.", Cause.ORDER, event.place)
+        yield Omission(
+            FindingKind.ORDER, reason, "Continue `seq` after a restart, or omit it.", Cause.ORDER, event.place
+        )
     if finding.check not in _HISTORY_CHECKS:
         return
     if (twice := _text_of_two_types(trace, "key")) is not None:
         reason = f"The key {twice} is read both as a string and as another type, which were checked as two objects."
         remedy = 'Write it in one way, or pass a mapping file with `key = "#" + key`.'
-        yield Omission(MISSING_FIELD, reason, remedy, Cause.AMBIGUOUS)
+        yield Omission(FindingKind.MISSING_FIELD, reason, remedy, Cause.AMBIGUOUS)
     # Other results that wrongly differ cause a rejection, and `prepare` has compared the arguments.
     if finding.data.get("workload") == "unique-ids" and (twice := _text_of_two_types(trace, "value")):
         reason = f"The ID {twice} is read both as a string and as another type, so it may be a duplicate."
-        yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.", Cause.AMBIGUOUS)
+        yield Omission(FindingKind.MISSING_FIELD, reason, "Record all IDs in one format.", Cause.AMBIGUOUS)
     rows = [(row.node.lstrip(":") == FAULT_INJECTOR, row) for row in packed(trace.events).rows()]
     of_clients = {row.function for is_injector, row in rows if not is_injector and row.kind == "invoke"}
     if any(is_injector and row.kind == "ok" and row.function in of_clients for is_injector, row in rows):
         reason = f"`{FAULT_INJECTOR}` names Jepsen's fault injector, so its successful operations were not checked."
-        yield Omission("not examined", reason, "Give that client another name.", Cause.AMBIGUOUS)
+        yield Omission(FindingKind.NOT_EXAMINED, reason, "Give that client another name.", Cause.AMBIGUOUS)
 
 
 def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iterator[Omission]:
@@ -450,7 +452,7 @@ def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iter
     is_unpaired = finding.check == delivery.CHECK and finding.counts.get("sends") and not finding.counts["receipts"]
     if is_unpaired and kinds_of(trace.events, ("recv",)).any():
         reason = "No receipt has a message id, so none was compared with a send."
-        yield Omission(MISSING_FIELD, reason, "Record it as `msg_id`, or supply `msg` with --mapping.")
+        yield Omission(FindingKind.MISSING_FIELD, reason, "Record it as `msg_id`, or supply `msg` with --mapping.")
     if finding.check in _HISTORY_CHECKS:
         yield from _skipped(finding, evidence, _operation_events(trace.events), "operation event")
     elif finding.check == mutual_exclusion.CHECK:
@@ -463,7 +465,7 @@ def _skipped(finding: TraceFinding, evidence: Evidence, selected: Marks, noun: s
     if evidence.events < (present := int(selected.sum())):
         reason = f"The check examined {evidence.events:,} of {counted(present, noun)}."
         remedy = finding.reason if finding.outcome is TraceOutcome.NOT_ASKED else "Select another check with --checks."
-        yield Omission("not examined", reason, remedy, Cause.SETUP)
+        yield Omission(FindingKind.NOT_EXAMINED, reason, remedy, Cause.SETUP)
 
 
 def _uncontested(trace: Trace, check: str, evidence: Evidence) -> Iterator[Omission]:
@@ -482,15 +484,15 @@ def _uncontested(trace: Trace, check: str, evidence: Evidence) -> Iterator[Omiss
     may_lack_rivals = trace.is_guessed or not others
     if len(users) == 1 and may_lack_rivals:
         reason = f"The {noun} events come from only one node, {users.pop()}, so they cannot show a conflict"
-        yield Omission(_ONE_NODE, f"{reason} (seen: {seen}).", remedy, Cause.VACUOUS)
+        yield Omission(FindingKind.ONE_NODE, f"{reason} (seen: {seen}).", remedy, Cause.VACUOUS)
     elif len(users) > 1 and len({name for name, _ in uses}) == len(uses):
         reason = f"No two nodes use the same lock, so the trace cannot show a conflict (seen: {seen})."
-        yield Omission(_ONE_NODE, reason, f"Check the names. {remedy}", Cause.VACUOUS)
+        yield Omission(FindingKind.ONE_NODE, reason, f"Check the names. {remedy}", Cause.VACUOUS)
 
 
 def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings: Sequence[TraceFinding]) -> bool:
     """Whether the lock events of a single client are all operations of a lock. One client can refute that model."""
-    if (finding.check, finding.kind) != (mutual_exclusion.CHECK, _ONE_NODE):
+    if (finding.check, finding.kind) != (mutual_exclusion.CHECK, FindingKind.ONE_NODE):
         return False
     checks_a_lock = any(other.data.get("object") in (LOCK.name, OWNED_LOCK.name) for other in findings)
     return checks_a_lock and not (marks_of(trace.events, "holds") & ~_operation_events(trace.events)).any()

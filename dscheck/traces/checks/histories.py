@@ -43,6 +43,7 @@ from dscheck.traces.finding import (
     unconfirmed,
     unknown,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.data_independence import shapes_of
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label
@@ -96,7 +97,6 @@ from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.wording.event_descriptions import listed_values
 
 _DEFAULT_SEARCH_SECONDS = 60.0
-MALFORMED = "malformed history"
 _UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
 _FORMATS_OF_TESTS = ("native", "itf", "recorded", "records", "csv", "jepsen")  # A test begins with an empty store.
 _OBJECT_FIELDS = frozenset({"lock", "group", *GROUP_SYNONYMS})
@@ -180,7 +180,7 @@ def paired(check: str, trace: Trace, words: Mapping[str, str]) -> OperationTable
         if error.opened is not None:
             events.append(Witness(error.opened, "opened the operation", "open"))
         doubt = Doubt(Cause.INCOMPLETE, f"The events are not a history: {error}.", _HOW_TO_PAIR)
-        return unknown(check, MALFORMED, doubt, events=tuple(events))
+        return unknown(check, FindingKind.MALFORMED_HISTORY, doubt, events=tuple(events))
     return history or TraceFinding(check, TraceOutcome.NOT_ASKED, "The trace has no operations.")
 
 
@@ -206,7 +206,7 @@ def prepare(
     operations = history.effective
     if not history.count_of(OK):
         counts = {"failed": len(history.failed), "never returned": len(operations)}
-        return unknown(check, "no success", _NO_SUCCESS, counts=counts)
+        return unknown(check, FindingKind.NO_SUCCESS, _NO_SUCCESS, counts=counts)
     named = object_named(model) if isinstance(model, str) else model
     chosen = named or detect_object(operations, history.failed)
     functions = {name.lower() for name in operations.functions()}
@@ -247,7 +247,7 @@ def prepare(
     if counts.get("reads") == 0 and not evidence.omissions and not any(map(_tests_absence, parts)):
         reason = "No successful read returned a value, so the history tests nothing."
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
-        evidence = replace(evidence, omissions=(Omission("no read", reason, remedy, Cause.VACUOUS),))
+        evidence = replace(evidence, omissions=(Omission(FindingKind.NO_READ, reason, remedy, Cause.VACUOUS),))
     sentences.append(chosen.ignored_fields(groups.representatives))
     sentences += header_caveats(trace, has_initial=assumed.given, has_variables=chosen.has_variables)
     for word, name in of_own_model.items():
@@ -304,7 +304,7 @@ def with_initial_values(
         doubt = Doubt(Cause.VACUOUS, problem, f"Record more operations. {remedy}")
     else:
         return replace(prepared, parts=parts, assumptions=(*prepared.assumptions, *_assumed_start(filled)))
-    return unknown(check, "initial value", doubt, counts=prepared.counts, evidence=prepared.evidence)
+    return unknown(check, FindingKind.INITIAL_VALUE, doubt, counts=prepared.counts, evidence=prepared.evidence)
 
 
 def _assumed_start(filled: Sequence[Partition]) -> Iterator[Assumption]:
@@ -407,20 +407,25 @@ def _confused_values(groups: Groups, parts: Sequence[Partition]) -> Iterator[Omi
             values += [value, *value] if isinstance(value, tuple) and parts[0].object is KEY_VALUE_STORE else [value]
     if (twice := of_two_types("value", values)) is not None:
         reason = f"The value {twice} is read both as a string and as another type, which were taken to differ."
-        yield Omission("confused values", reason, "Write it in one way, in quotes if it is a string.", Cause.AMBIGUOUS)
+        yield Omission(
+            FindingKind.CONFUSED_VALUES, reason, "Write it in one way, in quotes if it is a string.", Cause.AMBIGUOUS
+        )
     cells = parts if parts[0].object is KEY_VALUE_STORE else ()
     expected = (ambiguous_comparison(cell.initial, cell.distinct_calls[0]) for cell in cells)
     if (missed := next((value for value in expected if value is not None), None)) is not None:
         reason = f"A comparison with {format_value(missed)} failed, but appends may build it if the numbers are text."
         yield Omission(
-            "confused values", reason, "Write strings in quotes, or record the history as JSON.", Cause.AMBIGUOUS
+            FindingKind.CONFUSED_VALUES,
+            reason,
+            "Write strings in quotes, or record the history as JSON.",
+            Cause.AMBIGUOUS,
         )
 
 
 def malformed(check: str, error: ValueError) -> TraceFinding:
     """Return the unknown result for an operation or an initial value that a model or a workload cannot take."""
     remedy = "Correct the value, or check the history against another model."
-    return unknown(check, MALFORMED, Doubt(Cause.SETUP, f"{str(error).removesuffix('.')}.", remedy))
+    return unknown(check, FindingKind.MALFORMED_HISTORY, Doubt(Cause.SETUP, f"{str(error).removesuffix('.')}.", remedy))
 
 
 def lacks_operations(subject: str, offered: Collection[str], missing: Sequence[str]) -> str:
@@ -459,7 +464,7 @@ def _evidence(history: OperationTable, groups: Groups, parts: Sequence[Partition
     if not any((part.ends != NEVER).any() for part in parts):
         reason = "Every successful operation is empty or a wildcard read, so the history tests nothing."
         omissions.append(
-            Omission("no success", reason, "Record more operations, or pass --strict-null.", Cause.VACUOUS)
+            Omission(FindingKind.NO_SUCCESS, reason, "Record more operations, or pass --strict-null.", Cause.VACUOUS)
         )
     omissions += misread_results(history, ignored)
     if model in (MULTI_REGISTER, COUNTER) or isinstance(model, Cell):
@@ -483,7 +488,7 @@ def misread_results(history: OperationTable, ignored: frozenset[str]) -> Iterato
     for operation in islice(history.with_wrong_key(), 1):
         reason = f"The completion at {operation.completed} names another key than its invocation ({operation.invoked})."
         remedy = "Give both events the same key, and pair them by an id in `op`."
-        yield Omission(MALFORMED, reason, remedy, Cause.AMBIGUOUS, operation.completed)
+        yield Omission(FindingKind.MALFORMED_HISTORY, reason, remedy, Cause.AMBIGUOUS, operation.completed)
     yield from islice(_stray_results(history, ignored), 1)
 
 
@@ -498,7 +503,11 @@ def unannounced_writes(history: OperationTable) -> Iterator[Omission]:
         ):
             reason = f"The completion at {operation.completed} has a write that its invocation lacks."
             yield Omission(
-                MALFORMED, reason, "Record the same writes in both events.", Cause.AMBIGUOUS, operation.completed
+                FindingKind.MALFORMED_HISTORY,
+                reason,
+                "Record the same writes in both events.",
+                Cause.AMBIGUOUS,
+                operation.completed,
             )
 
 
@@ -508,7 +517,7 @@ def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
         if (value := extended_scalar(initial, calls)) is not None:
             reason = f"The value {format_value(value)} may result from an append to a value that is not a list."
             remedy = "Write a list before appending, or define `append` in --model FILE.dsc."
-            yield Omission(MALFORMED, reason, remedy, Cause.SETUP)
+            yield Omission(FindingKind.MALFORMED_HISTORY, reason, remedy, Cause.SETUP)
 
 
 def _echoing_updates(groups: Groups, part: Partition) -> list[str]:
@@ -529,7 +538,7 @@ def _ambiguous_echoes(parts: Sequence[Partition], *, in_real_time: bool) -> Iter
     if (operation := ambiguous_echo(parts, in_real_time=in_real_time)) is not None:
         name = operation.function.lower()
         yield Omission(
-            "unchecked result",
+            FindingKind.UNCHECKED_RESULT,
             f"Every result of `{name}` equals its argument, as in {describe_with_location(operation)}. If these "
             "are the new counts, updates may have been lost.",
             f"If they only echo the argument, pass --ignore-result {shell_command([name])}.",
@@ -543,7 +552,7 @@ def _unmatched_releases(parts: Sequence[Partition]) -> Iterator[Omission]:
         if (release := unmatched_release(list(part.operations))) is not None:
             reason = f"No acquire matches the value of {describe_with_location(release)}, but the model ignores values."
             remedy = "Record the name of a lock in `key`, or define the meaning of `value` in --model FILE.dsc."
-            yield Omission("unchecked argument", reason, remedy, Cause.SETUP, release.invoked)
+            yield Omission(FindingKind.UNCHECKED_ARGUMENT, reason, remedy, Cause.SETUP, release.invoked)
 
 
 def _stray_results(history: OperationTable, ignored: frozenset[str]) -> Iterator[Omission]:
@@ -554,7 +563,7 @@ def _stray_results(history: OperationTable, ignored: frozenset[str]) -> Iterator
         if result is Truth.FALSE or operation.function.lower() not in ignored:
             reason = f"The field `{name}` at {operation.completed} looks like a result, but only `value` is checked."
             remedy = "Record the result in `value`, or move it there with --mapping."
-            yield Omission("unchecked result", reason, remedy, Cause.AMBIGUOUS, operation.completed)
+            yield Omission(FindingKind.UNCHECKED_RESULT, reason, remedy, Cause.AMBIGUOUS, operation.completed)
 
 
 def _unchecked_results(model: ObjectType, function: str, groups: Sequence[tuple[Operation, int]]) -> Omission:
@@ -568,7 +577,7 @@ def _unchecked_results(model: ObjectType, function: str, groups: Sequence[tuple[
     if function in model.updates:
         option = shell_command(["--ignore-result", function])
         remedy = f"Define their meaning in --model FILE.dsc, or leave them unchecked with {option}."
-    return Omission("unchecked result", reason, remedy, Cause.SETUP, groups[0][0].completed)
+    return Omission(FindingKind.UNCHECKED_RESULT, reason, remedy, Cause.SETUP, groups[0][0].completed)
 
 
 def _counts(
@@ -618,7 +627,7 @@ def bounds_exceeded(check: str, model: ObjectType, counts: Mapping[str, int]) ->
     bounds = listed(model.exceeded_bounds(), 3)
     problem = f"{model.name} is too small for this history: no order was found, but some orders exceeded its bounds"
     doubt = Doubt(Cause.SETUP, f"{problem} ({bounds}).", "Enlarge it with --set CONST=VALUE.")
-    return unknown(check, "bounds", doubt, counts=counts, data={"object": model.name})
+    return unknown(check, FindingKind.BOUNDS, doubt, counts=counts, data={"object": model.name})
 
 
 def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) -> TraceFinding:
@@ -631,7 +640,7 @@ def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) ->
         return finding
     problem = f"{overlapping.process} has concurrent operations, so its program order is undefined."
     doubt = Doubt(Cause.ORDER, problem, "Record each thread as its own process.", overlapping.invoked)
-    return unconfirmed(finding, "order", doubt)
+    return unconfirmed(finding, FindingKind.ORDER, doubt)
 
 
 def first_overlap(operations: OperationTable) -> Operation | None:
@@ -669,7 +678,7 @@ def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) 
         return finding
     if reason := model.confused_result(event.value for event in trace.events if event.kind == "ok"):
         remedy = "Return and record plain values instead, such as an id or the name of the class."
-        return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, f"{reason}.", remedy))
+        return unknown(finding.check, FindingKind.CONFUSED_VALUES, Doubt(Cause.AMBIGUOUS, f"{reason}.", remedy))
     if variable:
         caveat = f"The model has changed {variable}, which all keys, orders and checks share."
         return assuming(finding, *limitations(caveat))

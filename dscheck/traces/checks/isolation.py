@@ -16,6 +16,7 @@ from dscheck.traces.checks.operation_order import in_possible_orders
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import TRANSACTION, operation_names
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.registers import REGISTER
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import ISOLATION_LEVELS, STRICT, VerifyOptions
@@ -28,7 +29,7 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     from dscheck.traces.checks import dependency_graph
 
     finding = dependency_graph.run(trace, options)
-    if finding.kind != dependency_graph.UNTRACEABLE:
+    if finding.kind != FindingKind.NO_DEPENDENCY_GRAPH:
         return finding
     if not finding.data.get("repeated values"):
         return _by_linearizability(trace, options) or finding

@@ -36,6 +36,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import TRANSACTION, operation_names
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.drains import keeps_drains_in_order
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
 from dscheck.traces.histories.linearizability.formatting import format_order, key_label
@@ -103,12 +104,12 @@ def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
         return confirmed
     # Sequential consistency is weaker and needs no real time, so its violation confirms the rejection.
     if unclear and sequential.run(trace, options).outcome is not TraceOutcome.REJECTED:
-        return unconfirmed(finding, "clocks", too_close(trace))
+        return unconfirmed(finding, FindingKind.CLOCKS, too_close(trace))
     finding = unless_unordered(trace, finding)
     is_lock = finding.data.get("object") in (LOCK.name, OWNED_LOCK.name)
     if finding.outcome is TraceOutcome.REJECTED and is_lock and header_value(trace.header, "lease") is not None:
         doubt = Doubt(Cause.INCOMPLETE, "A lease may have expired.", "Record `lock` and `hold` to check leases.")
-        return unconfirmed(finding, "lease", doubt)
+        return unconfirmed(finding, FindingKind.LEASE, doubt)
     return finding
 
 
@@ -172,7 +173,7 @@ def _accepted(prepared: PreparedHistory, results: Sequence[PartitionResult], *, 
         remedy = (
             "Enqueue unique values, drain from one client after the others have finished, or pass --workload queue."
         )
-        return unknown(CHECK, "concurrent drain", Doubt(Cause.UNFINISHED, problem, remedy))
+        return unknown(CHECK, FindingKind.CONCURRENT_DRAIN, Doubt(Cause.UNFINISHED, problem, remedy))
     for result in results if prepared.model.is_opaque else ():
         prepared.model.confirm(result.part.assumed, result.part.calls_at(result.order))
     order = tuple(text for result in results for text in format_order(result.part, result.order)) if with_order else ()
@@ -190,7 +191,7 @@ def _undecided(results: Sequence[PartitionResult], max_nodes: int) -> TraceFindi
     remedy = "Record" if all(result.nodes >= max_nodes for result in undecided) else "Raise --timeout, or record"
     remedy += " a history with unique values or fewer concurrent operations per key."
     problem = f"The search budget ran out{objects}: {listed(progress, _MAX_OBJECTS_SHOWN)}."
-    return unknown(CHECK, "budget", Doubt(Cause.UNFINISHED, problem, remedy))
+    return unknown(CHECK, FindingKind.BUDGET, Doubt(Cause.UNFINISHED, problem, remedy))
 
 
 def _validate(options: VerifyOptions) -> None:

@@ -24,9 +24,9 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace, marks_observation
 from dscheck.traces.events.packed_events import SHARED, kinds_of, marks_of, packed
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import VerifyOptions
 
-NOT_COMPARED = "no message compared"  # a kind of unknown finding
 REPEATED_ACQUIRES = "repeated acquires"  # among the counts of an acceptance
 _REPEATED = "@repeated"  # in `Event.other` of such an acquire
 _ONLY_LOCK = "the lock"
@@ -57,7 +57,7 @@ def _check_clocks(trace: Trace) -> TraceFinding:
         clocks = [Clocks(trace, name) for name in ("vector", "lamport") if marks_of(trace.events, name).any()]
     except TableTooLarge as error:
         doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a shorter trace.")
-        return unknown(causality.CHECK, causality.TOO_LARGE, doubt)
+        return unknown(causality.CHECK, FindingKind.TOO_LARGE, doubt)
     counts |= {f"{clock.name}s": int(clock.stamped.sum()) for clock in clocks}
     faults = [fault for clock in clocks if (fault := clock.fault(messages))]
     for fault in sorted(faults, key=lambda fault: isinstance(fault.reason, Doubt)):
@@ -67,7 +67,7 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     if not (compared := max(clock.compared(messages) for clock in clocks)):
         problem = "No clock goes back, but no receive could be compared with a send."
         doubt = Doubt(Cause.VACUOUS, problem, "Log the sends and the receives of all nodes, each with its clock.")
-        return unknown(causality.CHECK, NOT_COMPARED, doubt, counts=counts)
+        return unknown(causality.CHECK, FindingKind.NO_MESSAGE_COMPARED, doubt, counts=counts)
     counts["messages"] = compared
     subjects = tuple(name for name in counts if name not in ("events", "nodes"))
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)

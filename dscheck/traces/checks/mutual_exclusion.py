@@ -29,7 +29,7 @@ from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import HistoryError, history_of, operation_names
 from dscheck.traces.events.packed_events import marks_of, packed
-from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, plainly_exclusive, undecided, worst_of
+from dscheck.traces.exclusion.checker import Exclusion, exclusion, plainly_exclusive, undecided, worst_of
 from dscheck.traces.exclusion.regular_locks import UNRELEASED, lock_codes, regular_holds
 from dscheck.traces.exclusion.sections import (
     LockUse,
@@ -40,6 +40,7 @@ from dscheck.traces.exclusion.sections import (
     section_assumptions,
 )
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
@@ -55,8 +56,6 @@ from dscheck.traces.wording.event_descriptions import listed_values, placed, wit
 from dscheck.traces.wording.time_formatting import format_duration
 
 CHECK = "mutual-exclusion"
-ACQUIRED_TWICE = "acquired twice"
-NOT_HELD = "released but not held"
 
 
 class _LockStep(NamedTuple):
@@ -111,18 +110,21 @@ def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, 
     if not any(event.holds for event in used):
         locks = listed_values(sorted({str(event.lock) for event in used}))
         yield Omission(
-            "no holder", f"No node ever acquires a lock: `hold` is always false (seen: {locks}).", remedy, Cause.VACUOUS
+            FindingKind.NO_HOLDER,
+            f"No node ever acquires a lock: `hold` is always false (seen: {locks}).",
+            remedy,
+            Cause.VACUOUS,
         )
     if any(event.lock for event in used) and (unnamed := next((one for one in used if not one.lock), None)):
         yield Omission(
-            "missing field", f"The `lock` of {unnamed.node} is empty.", "Name the lock.", place=unnamed.place
+            FindingKind.MISSING_FIELD, f"The `lock` of {unnamed.node} is empty.", "Name the lock.", place=unnamed.place
         )
     # A node may also log that it waits for a lock. That is suspicious only if it never logs an acquire or a release.
     users = {(event.node, event.lock) for event in mentions if event.holds is not None}
     stray = next((event for event in mentions if (event.node, event.lock) not in users), None)
     if stray is not None:
         reason = f"{stray.node} mentions lock {stray.lock} ({stray.place}), but never with `hold`."
-        yield Omission("missing field", reason, f"{remedy} Omit `lock` from other events.", place=stray.place)
+        yield Omission(FindingKind.MISSING_FIELD, reason, f"{remedy} Omit `lock` from other events.", place=stray.place)
     yield from _acquires_without_hold(trace, {event.lock for event in used}, words)
 
 
@@ -134,7 +136,7 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
     try:
         history = history_of(trace.events, words)
     except HistoryError as error:
-        yield Omission("missing field", f"Operations that acquire a lock cannot be paired: {error}.", remedy)
+        yield Omission(FindingKind.MISSING_FIELD, f"Operations that acquire a lock cannot be paired: {error}.", remedy)
         return
     events = trace.events
     steps: dict[int, _LockStep] = {}
@@ -153,7 +155,7 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
     if (at := _unmatched_return(trace, steps)) is not None:
         end = events[at]
         reason = f"{end.node} acquires {steps[at].lock or 'a lock'} in an operation ({end.place}), but without `hold`."
-        yield Omission("missing field", reason, remedy, place=end.place)
+        yield Omission(FindingKind.MISSING_FIELD, reason, remedy, place=end.place)
 
 
 def _key_name(key: object) -> str | None:
@@ -224,7 +226,7 @@ def _by_order(trace: Trace, indices: Numbers, lease: int | None) -> TraceFinding
         "unfinished": sum(section.end is None for section in sections) + unreleased,
     }
     data = {
-        "locks": {name: result.kind for name, result in results.items() if result.kind != EXCLUDED},
+        "locks": {name: result.kind for name, result in results.items() if result.kind != FindingKind.EXCLUDED},
         "by_timestamps": any(one.by_timestamps for one in (of_plain, *results.values())),
     }
     tested = f"{counted(len(sections) + len(plain.end), 'hold')} of {counted(locks, 'lock')}"
@@ -253,7 +255,7 @@ def _with_remedy(trace: Trace, use: LockUse, result: Exclusion) -> Exclusion:
     lacks_release = any(one.place in places for one in result.core[1:])
     if lacks_release:
         lines.append("If the holder was killed and the lock expires, pass --lease.")
-    if result.kind in (ACQUIRED_TWICE, NOT_HELD) or lacks_release:
+    if result.kind in (FindingKind.ACQUIRED_TWICE, FindingKind.RELEASED_BUT_NOT_HELD) or lacks_release:
         lines.append(IF_LINES_ARE_MISSING)
     return replace(result, reason="\n".join(lines))
 
@@ -275,7 +277,7 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         # Other contradictions than a late release are for the clock-bounds check to report.
         doubt = Doubt(Cause.ORDER, "The timestamps contradict the bounds on clocks and messages.", DECLARE_SKEW)
         late = late_release(trace, system, steps_of(system, solved.bounds, cycle=True))
-        result = late or undecided("contradiction", "", doubt)
+        result = late or undecided(FindingKind.CONTRADICTION, "", doubt)
     else:
         overlap = find_lease_overlap(trace, system, solved, locks)
         result = overlap or Exclusion(TraceOutcome.ACCEPTED, "")
@@ -330,13 +332,13 @@ def _misuse(trace: Trace, use: LockUse) -> Exclusion | None:
         before, event = (trace.events[index] for index in first)
         reason = f"{placed(event)} although it has held it since {before.place}"
         core = (witness(event, "acquires again"), witness(before, "earlier acquire"))
-        return Exclusion(TraceOutcome.REJECTED, ACQUIRED_TWICE, reason, core, first[1])
+        return Exclusion(TraceOutcome.REJECTED, FindingKind.ACQUIRED_TWICE, reason, core, first[1])
     if use.not_held:
         at = min(use.not_held)
         event = trace.events[at]
         reason = f"{placed(event)}, which it does not hold"
         alone = (witness(event, "does not hold it"),)
-        return Exclusion(TraceOutcome.REJECTED, NOT_HELD, reason, alone, at)
+        return Exclusion(TraceOutcome.REJECTED, FindingKind.RELEASED_BUT_NOT_HELD, reason, alone, at)
     return None
 
 

@@ -17,6 +17,7 @@ from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import HistoryError, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, doubted, unconfirmed, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import STRICT, VerifyOptions
 
 _CONFIRMATION_SECONDS = 10.0  # the time limit of the search in the known order, without --timeout
@@ -39,19 +40,19 @@ def in_possible_orders(decide: RunCheck) -> RunCheck:
         finding = decide(trace, options)
         rests_on_order = finding.outcome is TraceOutcome.ACCEPTED and finding.data.get("level", STRICT) == STRICT
         if rests_on_order and (doubt := why_order_is_refuted(trace)):
-            finding = unknown(finding.check, "order", doubt, counts=finding.counts)
+            finding = unknown(finding.check, FindingKind.ORDER, doubt, counts=finding.counts)
         if finding.outcome is TraceOutcome.ACCEPTED:
             for strict in strictest_orders(trace):
                 repeated = decide(strict, replace(options, with_order=False, drawn_from=None))
                 if repeated.outcome is not TraceOutcome.ACCEPTED:
                     if _has_milliseconds(trace) and _has_one_row_per_operation(trace):
                         return assuming(finding, _TOUCHING)
-                    return unconfirmed(repeated, "coarse timestamps", _COARSE_TIMESTAMPS)
+                    return unconfirmed(repeated, FindingKind.COARSE_TIMESTAMPS, _COARSE_TIMESTAMPS)
                 finding = assuming(finding, *(one for one in repeated.assumptions if isinstance(one, Assumption)))
                 finding = replace(finding, data={**finding.data, "by_tie_breaks": True})
             if "by_tie_breaks" in finding.data:
                 return assuming(finding, _TIES)
-        if finding.outcome is TraceOutcome.UNKNOWN and finding.kind == "order":
+        if finding.outcome is TraceOutcome.UNKNOWN and finding.kind == FindingKind.ORDER:
             return violation_in_known_order(decide, trace, options) or finding
         return finding
 
@@ -63,7 +64,7 @@ def unless_unordered(trace: Trace, finding: TraceFinding) -> TraceFinding:
     if finding.outcome not in (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED):
         return finding
     doubt = why_unordered(trace, is_valid=finding.outcome is TraceOutcome.ACCEPTED)
-    return doubted(replace(finding, events=(), core=()), "order", doubt) if doubt else finding
+    return doubted(replace(finding, events=(), core=()), FindingKind.ORDER, doubt) if doubt else finding
 
 
 def _has_milliseconds(trace: Trace) -> bool:
@@ -90,7 +91,7 @@ def violation_in_known_order(decide: RunCheck, trace: Trace, options: VerifyOpti
         return None
     seconds = options.timeout if options.timeout is not None else _CONFIRMATION_SECONDS
     finding = decide(known, replace(options, timeout=seconds))
-    if finding.kind == "malformed history":  # The operations of a process may now overlap, so they need ids.
+    if finding.kind == FindingKind.MALFORMED_HISTORY:  # The operations of a process may now overlap, so they need ids.
         with suppress(HistoryError):
             finding = decide(in_known_order(_with_ids(trace)) or known, replace(options, timeout=seconds))
     return finding if finding.outcome is TraceOutcome.REJECTED else None

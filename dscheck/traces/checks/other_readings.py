@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
+from dscheck.traces.finding_kinds import FindingKind
 
 
 class OtherReading(NamedTuple):
@@ -39,7 +40,7 @@ def unless_readings_differ(finding: TraceFinding, kind: str, readings: Iterable[
                 if not reading.only_warns:
                     return unconfirmed(other, kind, doubt)
                 reason = f"{doubt.problem} The result depends on that."
-                finding = warned(finding, Omission("other reading", reason, doubt.remedy, place=doubt.place))
+                finding = warned(finding, Omission(FindingKind.OTHER_READING, reason, doubt.remedy, place=doubt.place))
     elif finding.outcome is TraceOutcome.REJECTED:
         for reading in readings:
             if reading.may_acquit and reading.check().outcome is not TraceOutcome.REJECTED:

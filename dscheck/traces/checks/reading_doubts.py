@@ -7,6 +7,7 @@ from dscheck.traces.checks import single_leader
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of, nodes_in
 from dscheck.traces.finding import NEEDED_FIELD, TraceFinding, TraceOutcome, doubted
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.unordered_lines import UnorderedLines, tied_events
 
 
@@ -46,7 +47,7 @@ def with_layout_remedy(trace: Trace, finding: TraceFinding) -> TraceFinding:
 
     timed = marks_of(trace.events, "time")
     remedy = ""
-    may_hide_nodes = finding.kind == "one node" and trace.edges.node_key != "node"
+    may_hide_nodes = finding.kind == FindingKind.ONE_NODE and trace.edges.node_key != "node"
     if may_hide_nodes and len(nodes_in(trace.events)) == 1:
         remedy = layout_remedy(trace, "node")
     elif finding.data.get(NEEDED_FIELD) == "ts" and not timed.all():

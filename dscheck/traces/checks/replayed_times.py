@@ -12,9 +12,9 @@ from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.go_tests.cache import REPLAYED, GoCache, noticed_cache
 
-CACHED_TEST = "cached test"  # the kind of a withheld finding
 _OF_EXCLUSION = (mutual_exclusion.CHECK, single_leader.CHECK)
 
 
@@ -93,7 +93,7 @@ def _overrated_lines(trace: Trace, cache: GoCache, chosen: Marks) -> set[tuple[s
 
 
 def _withheld(finding: TraceFinding) -> TraceFinding:
-    return unknown(finding.check, CACHED_TEST, REPLAYED, evidence=finding.evidence)
+    return unknown(finding.check, FindingKind.CACHED_TEST, REPLAYED, evidence=finding.evidence)
 
 
 def _lines_mislead(trace: Trace, replays: Numbers, chosen: Marks) -> bool:

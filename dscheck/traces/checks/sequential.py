@@ -30,6 +30,7 @@ from dscheck.traces.checks.histories import (
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, format_order, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
@@ -92,7 +93,7 @@ def _finding(outcome: _Outcome, tested: str, counts: dict[str, int]) -> TraceFin
     if outcome.verdict is None:
         done = f"{sum(outcome.furthest[0]):,} of {counted(outcome.steps, 'operation')}"
         doubt = Doubt(Cause.UNFINISHED, f"The search budget ran out after ordering {done}.", "Try a shorter history.")
-        return unknown(CHECK, "budget", doubt, counts=counts)
+        return unknown(CHECK, FindingKind.BUDGET, doubt, counts=counts)
     steps = outcome.order()
     for number, part in enumerate(outcome.parts) if outcome.kind.is_opaque else ():
         part.object.confirm(part.assumed, (step.call for step in steps if step.object == number))
@@ -148,7 +149,7 @@ def _rejected(whole: ProgramSearch, counts: dict[str, int]) -> TraceFinding:
     with suppress(LimitReached, MemoryError):
         return _explained_rejection(whole, counts)
     reason = "No order of the operations respects program order. A limit was reached while explaining why."
-    return TraceFinding(CHECK, TraceOutcome.REJECTED, reason, kind="no order", counts=counts)
+    return TraceFinding(CHECK, TraceOutcome.REJECTED, reason, kind=FindingKind.NO_ORDER, counts=counts)
 
 
 def _explained_rejection(whole: ProgramSearch, counts: dict[str, int]) -> TraceFinding:
@@ -167,7 +168,7 @@ def _explained_rejection(whole: ProgramSearch, counts: dict[str, int]) -> TraceF
     stuck = [witness(step.operation).place for step, _ in search.refused()]
     events = tuple(sorted(core, key=lambda member: member.place not in stuck))
     data = {"object": whole.kind.name}
-    return TraceFinding(CHECK, TraceOutcome.REJECTED, reason, events, core, "no order", counts, data=data)
+    return TraceFinding(CHECK, TraceOutcome.REJECTED, reason, events, core, FindingKind.NO_ORDER, counts, data=data)
 
 
 DEFINITION = TraceCheck(

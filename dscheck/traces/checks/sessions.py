@@ -20,6 +20,7 @@ from dscheck.traces.checks.histories import finish_by_program_order, prepare, wi
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import READ, Operation
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, accepted, assuming, limitations, rejected, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, key_prefix, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.models.object_type import format_value
@@ -98,7 +99,7 @@ def _decide(keys: Mapping[Hashable, list[Operation]], parts: Sequence[Partition]
             if not assumed.given and first is None:
                 reason += "\nThe initial value was assumed to be nil; --initial VALUE sets it."
             core = (witness(invented, "refused"),)
-            return rejected(CHECK, Fault("value from nowhere", reason, core), {"keys": len(keys)})
+            return rejected(CHECK, Fault(FindingKind.VALUE_FROM_NOWHERE, reason, core), {"keys": len(keys)})
         uses = known + [access for access in operations if access.function.lower() in WRITE]
         cycle = _cycle(_edges(uses), first)
         if cycle is not None:
@@ -108,7 +109,7 @@ def _decide(keys: Mapping[Hashable, list[Operation]], parts: Sequence[Partition]
         names = ", ".join(key_label(key) or "the register" for key in ambiguous[:4])
         problem = f"This check supports only reads, and writes of unique values. It cannot check {names}."
         doubt = Doubt(Cause.SETUP, problem, "Write unique values, or use --checks sequential-consistency.")
-        return unknown(CHECK, "ambiguous values", doubt, counts=counts)
+        return unknown(CHECK, FindingKind.AMBIGUOUS_VALUES, doubt, counts=counts)
     tested = f"{counted(sum(map(len, keys.values())), 'operation')} on {counted(len(keys), 'key')}"
     return accepted(CHECK, tested, counts=counts)
 

@@ -34,17 +34,15 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
 from dscheck.traces.events.header_fields import header_value, is_loose
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.exclusion.checker import UNFINISHED, Exclusion, exclusion, undecided, worst_of
+from dscheck.traces.exclusion.checker import Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import listed_values, placed, shortened, witness
 from dscheck.traces.wording.time_formatting import format_duration
 
 CHECK = "single-leader"
-TWO_LEADERS = "two leaders of a term"
-TERM_FALLS = "term goes backwards"
 
-_MISSING_FIELD = "missing field"
 _MAX_IN_DATA = 100
 
 
@@ -66,7 +64,11 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     if not roles and result.outcome is not TraceOutcome.REJECTED:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles of an election")
     omissions = (*_role_omissions([*sorted(roles), *unrelated], checker), *checker.omissions())
-    if unrelated and result.outcome is TraceOutcome.REJECTED and result.kind not in (TWO_LEADERS, TERM_FALLS):
+    if (
+        unrelated
+        and result.outcome is TraceOutcome.REJECTED
+        and result.kind not in (FindingKind.TWO_LEADERS_OF_A_TERM, FindingKind.TERM_GOES_BACKWARDS)
+    ):
         result = _unless_ended_by(unrelated[0], result, _Checker(trace, statuses_in(trace), words), roles)
     if result.outcome is TraceOutcome.ACCEPTED and statuses[0].synonym == SERVICE:
         result = _unless_one_cluster(result, _Checker(trace, by_program(trace, statuses), words).result())
@@ -116,14 +118,14 @@ def _role_omissions(roles: Sequence[str], checker: "_Checker") -> Iterator[Omiss
     if unclear := list(checker.roles.unclear):
         role = shell_command([unclear[0].strip()])
         yield Omission(
-            "unclear role",
+            FindingKind.UNCLEAR_ROLE,
             f"It is unclear whether these roles denote a leader: {listed_values(unclear)}.",
             f"Pass --word {role}=leader or --word {role}=follower.",
             Cause.AMBIGUOUS,
         )
     elif not any(election.leaderships for election in checker.elections):
         yield Omission(
-            "no leader",
+            FindingKind.NO_LEADER,
             f"No role was recognised as a leader (seen: {listed_values(roles)}).",
             "If one of them is, pass --word ROLE=leader. Otherwise include the log of the leader.",
             Cause.VACUOUS,
@@ -249,7 +251,7 @@ class _Checker:
         event = self._trace.events[after.at]
         reason = f"{placed(event)}, but it was in term {earlier.term} before ({earlier.place})"
         core = (witness(event, f"term {event.term}"), witness(earlier, f"term {earlier.term}"))
-        return Exclusion(TraceOutcome.REJECTED, TERM_FALLS, reason, core, after.at)
+        return Exclusion(TraceOutcome.REJECTED, FindingKind.TERM_GOES_BACKWARDS, reason, core, after.at)
 
     def _two_leaders(self, election: Election) -> Exclusion | None:
         # A node's own word is the better witness, so a report counts only for a leadership that is not recorded.
@@ -280,7 +282,7 @@ class _Checker:
                 reason = f"term {second.term} has two leaders: {one} and {two}"
                 events = self._trace.events
                 core = (witness(events[second.start], two_does), witness(events[first.start], one_does))
-                return Exclusion(TraceOutcome.REJECTED, TWO_LEADERS, reason, core, second.start)
+                return Exclusion(TraceOutcome.REJECTED, FindingKind.TWO_LEADERS_OF_A_TERM, reason, core, second.start)
         return None
 
     def _source(self, leadership: Leadership) -> tuple[str, str]:
@@ -314,7 +316,12 @@ class _Checker:
                 remedy = f"Log each renewal of a leadership, or its end as `{RESIGNED}`."
                 doubt = Doubt(Cause.INCOMPLETE, f"The trace does not show whether {one.node} had crashed.", remedy)
                 core = (witness(two, "next leader"), witness(one, "may still lead"))
-                return undecided(UNFINISHED, f"{placed(one)} and does not resign; then {placed(two)}.", doubt, core)
+                return undecided(
+                    FindingKind.UNFINISHED_SECTION,
+                    f"{placed(one)} and does not resign; then {placed(two)}.",
+                    doubt,
+                    core,
+                )
         return result
 
     def _within_lease(self, leadership: Leadership, successor: Leadership) -> Exclusion | None:
@@ -335,7 +342,9 @@ class _Checker:
             f"{format_duration(lease, header.unit)} has expired, {IF_CLOCKS_AGREE}"
         )
         core = (witness(two, "next leader"), witness(one, "still has the lease"))
-        return Exclusion(TraceOutcome.REJECTED, "overlap seen", reason, core, successor.start, by_timestamps=True)
+        return Exclusion(
+            TraceOutcome.REJECTED, FindingKind.OVERLAP_SEEN, reason, core, successor.start, by_timestamps=True
+        )
 
     @cached_property
     def _times(self) -> Intervals:
@@ -375,17 +384,17 @@ class _Checker:
             event = self._trace.events[ungrouped]
             reason = f"{placed(event)} without a group, but other events have one."
             remedy = f"Record `{self._synonym or 'group'}` with every role and term."
-            yield Omission(_MISSING_FIELD, reason, remedy, place=event.place)
+            yield Omission(FindingKind.MISSING_FIELD, reason, remedy, place=event.place)
         if self._synonym not in ("", SERVICE) and self.by_group and not self._groups_are_evident():
             yield Omission(
-                "unclear group",
+                FindingKind.UNCLEAR_GROUP,
                 f"The leaders conflict unless each value of `{self._synonym}` has its own election.",
                 f"If it does, pass a mapping file with `group = {self._synonym}`.",
                 Cause.AMBIGUOUS,
             )
         elif (self.by_group or self._crashes) and all(len(election.nodes) < 2 for election in self._checked):
             reason = "No election has the roles or terms of more than one node, so the trace cannot show a conflict."
-            yield Omission("one node", reason, "Pass the complete logs of all nodes together.", Cause.VACUOUS)
+            yield Omission(FindingKind.ONE_NODE, reason, "Pass the complete logs of all nodes together.", Cause.VACUOUS)
 
     def _unread_group(self) -> Omission | None:
         """Find a leader without a term whose roles may belong to several elections, and so not end each other."""
@@ -401,7 +410,7 @@ class _Checker:
                 if seen.setdefault((status.node, status.group if self.by_group else None, name), value) != value:
                     reason = f"The roles of {status.node} differ in `{name}` ({event.place}), but not in their group."
                     remedy = "Name the election of each role in `group` alone."
-                    return Omission("unclear group", reason, remedy, Cause.AMBIGUOUS, event.place)
+                    return Omission(FindingKind.UNCLEAR_GROUP, reason, remedy, Cause.AMBIGUOUS, event.place)
         return None
 
     def _ungrouped_claims(self) -> Iterator[int]:
@@ -422,7 +431,7 @@ class _Checker:
             if leadership.term is None and with_term - {leadership.node}:
                 event = self._trace.events[leadership.start]
                 reason = f"{placed(event)} without a term, but other leaders have one."
-                return Omission(_MISSING_FIELD, reason, "Record `term` for every leader.", place=event.place)
+                return Omission(FindingKind.MISSING_FIELD, reason, "Record `term` for every leader.", place=event.place)
         return None
 
     def _unrecorded_leader(self, election: Election) -> Omission | None:
@@ -432,7 +441,7 @@ class _Checker:
             if term is None and node not in leaders:
                 place = self._trace.events[status.at].place
                 reason = f"{status.node} follows {node} ({place}), but the trace does not show when {node} led."
-                return Omission("unknown start", reason, f"Include the log of {node}.", place=place)
+                return Omission(FindingKind.UNKNOWN_START, reason, f"Include the log of {node}.", place=place)
         return None
 
     def _leadership_before_trace(self) -> Omission | None:
@@ -444,7 +453,9 @@ class _Checker:
             if status.role in self.roles.resigning and self._leaders_without_term - {status.node}:
                 event = self._trace.events[status.at]
                 reason = f"{placed(event)}, but the trace does not show since when it had led."
-                return Omission("unknown start", reason, "Include the earlier part of its log.", place=event.place)
+                return Omission(
+                    FindingKind.UNKNOWN_START, reason, "Include the earlier part of its log.", place=event.place
+                )
         return None
 
     def _unclear_term(self, election: Election, *, trusts_step_downs: bool = True) -> Omission | None:
@@ -459,7 +470,9 @@ class _Checker:
                     does = "leads" if status.term in leader_of else "also enters as a leader"
                     place = self._trace.events[status.at].place
                     reason = f"{status.node} is a leader when it enters term {status.term}, which {other} {does}."
-                    return Omission(_MISSING_FIELD, reason, "Record `role` whenever a leader steps down.", place=place)
+                    return Omission(
+                        FindingKind.MISSING_FIELD, reason, "Record `role` whenever a leader steps down.", place=place
+                    )
         return None
 
     def _groups_are_evident(self) -> bool:

@@ -18,6 +18,7 @@ from dscheck.traces.finding import (
     rejected,
     with_omissions,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, witness
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.workloads.workload import Category, Observation, Severity, Workload
@@ -33,7 +34,7 @@ def unread_keys(workload: Workload, by_key: dict[Hashable, list[Operation]]) -> 
     if unread or not used:
         where = f" for {listed(unread, _MAX_LISTED)}" if any(unread) else ""
         reason = f"No {' or '.join(sorted(workload.queries))} succeeded{where}, so nothing was tested there."
-        yield Omission("no read", reason, "Check that they succeed, and are recorded as `ok`.", Cause.VACUOUS)
+        yield Omission(FindingKind.NO_READ, reason, "Check that they succeed, and are recorded as `ok`.", Cause.VACUOUS)
 
 
 def finding_of(

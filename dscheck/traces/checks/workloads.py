@@ -50,6 +50,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import NEVER, Operation, OperationTable
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, assuming, limitations, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import ignored_argument
 from dscheck.traces.histories.workloads.workload import NO_COUNT, NOT_CONVERGED, Observation, Severity, Workload
 from dscheck.traces.options import WORKLOADS, VerifyOptions
@@ -150,7 +151,7 @@ def _omissions(
 def _unless_gaps(workload: Workload, trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Make a rejection unknown if an operation that is missing from the history might explain it."""
     if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps and workload.uses_real_time:
-        return unconfirmed(finding, "gaps", _GAPS)
+        return unconfirmed(finding, FindingKind.GAPS, _GAPS)
     return finding
 
 
@@ -165,7 +166,7 @@ def _check_with_doubts_about_order(workload: Workload, trace: Trace, options: Ve
     def check_one_order(ordered: Trace, options: VerifyOptions) -> TraceFinding:
         finding = unless_unordered(ordered, _check(workload, ordered, options, is_last_read_known=is_last_read_known))
         if finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(ordered):
-            return unconfirmed(finding, "order", too_close(ordered))
+            return unconfirmed(finding, FindingKind.ORDER, too_close(ordered))
         return finding
 
     return in_possible_orders(check_one_order)(trace, options)

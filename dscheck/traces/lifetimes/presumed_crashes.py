@@ -10,6 +10,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import CRASH, Trace
 from dscheck.traces.events.node_names import NUMBERED
 from dscheck.traces.finding import PRESUMED_DOWN, TraceFinding, doubted
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.node_output import NodeOutput, is_later
 
 
@@ -25,7 +26,7 @@ def unless_node_still_prints(finding: TraceFinding, trace: Trace, output: NodeOu
         if sign := next((line for line in lines if is_later(trace, line, last)), None):
             problem = f"The run conforms only if `{node}` has crashed, but it still prints at the end ({sign.place})."
             remedy = f"If the others omit a live node, that is the bug. Otherwise declare `action={CRASH}`."
-            return doubted(finding, "live node", Doubt(Cause.AMBIGUOUS, problem, remedy))
+            return doubted(finding, FindingKind.LIVE_NODE, Doubt(Cause.AMBIGUOUS, problem, remedy))
     return finding
 
 

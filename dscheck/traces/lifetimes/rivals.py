@@ -12,6 +12,7 @@ from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.killed_processes import KilledProcesses, Survivor
 from dscheck.traces.lifetimes.node_output import NodeOutput
@@ -46,7 +47,7 @@ def unless_nodes_hide_rivals(
         if by_processes := _by_processes(trace, output, captures_pid=captures_pid):
             yield reading(*by_processes)
 
-    return unless_readings_differ(acceptance, "guessed node", readings())
+    return unless_readings_differ(acceptance, FindingKind.GUESSED_NODE, readings())
 
 
 def has_several_processes(trace: Trace) -> bool:
@@ -107,7 +108,7 @@ def unless_process_survives(
         f"still prints at {last_line.place}."
     )
     remedy = "If a new process has the same id, mark its first line with `action=recover`. Otherwise this is the bug."
-    return unconfirmed(other, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, last_line.place))
+    return unconfirmed(other, FindingKind.PAUSED_NODE, Doubt(Cause.AMBIGUOUS, problem, remedy, last_line.place))
 
 
 def _possible_survival(survivor: Survivor) -> Omission:
@@ -118,13 +119,13 @@ def _possible_survival(survivor: Survivor) -> Omission:
             f"The process {line.process} still prints at {line.place}. "
             f"If it also printed {event}, it outlived its crash ({survivor.crash.place})."
         )
-        return Omission("other reading", reason, "Log the `pid` with each lock and role.", place=line.place)
+        return Omission(FindingKind.OTHER_READING, reason, "Log the `pid` with each lock and role.", place=line.place)
     reason = (
         f"The result depends on taking {line.place} for a remark about the killed process {line.process}. "
         f"If that process printed it, it outlived its crash ({survivor.crash.place})."
     )
     remedy = "If another process printed it, log that id under another key, such as `old_pid`."
-    return Omission("other reading", reason, remedy, place=line.place)
+    return Omission(FindingKind.OTHER_READING, reason, remedy, place=line.place)
 
 
 def contested_nodes(trace: Trace) -> list[str]:

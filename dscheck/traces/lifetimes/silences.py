@@ -13,6 +13,7 @@ from dscheck.traces.checks import single_leader
 from dscheck.traces.events.event import CRASH, Event, Fact, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming, doubted, unconfirmed, warned
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.killed_processes import KilledProcesses, OutlivedCrash, follows_election
 from dscheck.traces.lifetimes.node_output import NodeOutput, direction_of, is_later
@@ -86,7 +87,7 @@ def unless_node_was_paused(
                 "If the old process printed it, that process outlived its crash."
             )
             remedy = f"{other.remedy} If a supervisor writes to this file too, mark its line, such as `spawned:`."
-            return warned(finding, Omission("other reading", reason, remedy, place=place))
+            return warned(finding, Omission(FindingKind.OTHER_READING, reason, remedy, place=place))
     return finding
 
 
@@ -119,7 +120,7 @@ def _with_postponed_crashes(
     if last_line and last_line != following:
         problem += f" It goes on until {last_line.place}."
     remedy = f"If it was restarted, mark the first line of the new process {_as_action(trace, 'recover')}."
-    return doubted(acceptance, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, following.place))
+    return doubted(acceptance, FindingKind.PAUSED_NODE, Doubt(Cause.AMBIGUOUS, problem, remedy, following.place))
 
 
 def _as_action(trace: Trace, action: str) -> str:
@@ -132,7 +133,7 @@ def unless_leader_was_killed(
 ) -> TraceFinding:
     """Doubt an overlap of leaders that disappears if each was killed where it falls silent."""
     rejects_election = overlap.check == single_leader.CHECK and overlap.outcome is TraceOutcome.REJECTED
-    is_proved_by_terms = overlap.kind in (single_leader.TWO_LEADERS, single_leader.TERM_FALLS)
+    is_proved_by_terms = overlap.kind in (FindingKind.TWO_LEADERS_OF_A_TERM, FindingKind.TERM_GOES_BACKWARDS)
     if not rejects_election or is_proved_by_terms:
         return overlap
     if Fact.LOGGED_CRASHES in trace.edges.facts and with_crash_effects(trace) is trace:
@@ -151,7 +152,7 @@ def unless_leader_was_killed(
     remedy = (
         f"If it was, mark a line of any process that says so, such as `killed {{node}}`, {_as_action(trace, CRASH)}."
     )
-    return unconfirmed(overlap, "silent leader", Doubt(Cause.INCOMPLETE, problem, remedy))
+    return unconfirmed(overlap, FindingKind.SILENT_LEADER, Doubt(Cause.INCOMPLETE, problem, remedy))
 
 
 def _silent_crashes(trace: Trace, output: NodeOutput, successor: Event | None) -> Iterator[Event]:

@@ -11,6 +11,7 @@ from dscheck.traces.events.node_names import nodes_by_folder, nodes_by_number, p
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.node_output import is_later, is_report
 from dscheck.traces.lifetimes.origins import origins_of
 
@@ -74,7 +75,7 @@ def unless_subject_is_unresolved(
         else:
             return rejection
     subject, node = next(iter(names.items()))
-    return unconfirmed(rejection, "unknown node", _unresolved(trace, subject, node))
+    return unconfirmed(rejection, FindingKind.UNKNOWN_NODE, _unresolved(trace, subject, node))
 
 
 def _unresolved(trace: Trace, subject: str, node: str) -> Doubt:

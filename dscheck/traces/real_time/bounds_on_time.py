@@ -25,6 +25,7 @@ from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Omission
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.real_time.difference_constraints import Bounds, Distances, NegativeCycle, Times, solve
 
 
@@ -154,7 +155,9 @@ def time_system(
     omissions: tuple[Omission, ...] = ()
     if isinstance(order, NoOrder):
         reason = f"The timestamps were not compared with the causal order of the trace: {order.reason}."
-        omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them.", Cause.ORDER),)
+        omissions = (
+            Omission(FindingKind.NO_CAUSAL_ORDER, reason, "Correct the vector clocks, or omit them.", Cause.ORDER),
+        )
     upper_bounds = (BoundKind.NOT_LATER, BoundKind.PERIOD_END)
     strict = frozenset(at for at, kind in enumerate(kinds) if kind in upper_bounds and clocks.truncated[targets[at]])
     bounds = Bounds(len(start), sources, targets, limits)

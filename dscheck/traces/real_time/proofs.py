@@ -9,6 +9,7 @@ from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault, Witness
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.real_time.bounds_on_time import BoundKind, TimeSystem
 from dscheck.traces.wording.event_descriptions import placed, witness
 from dscheck.traces.wording.time_formatting import format_duration, format_timestamp
@@ -127,4 +128,4 @@ def contradiction(system: TimeSystem, steps: Sequence[ProofStep]) -> Fault:
         steps = [part for part in steps if part is not step]
     if all(step.why in _OF_SKEW for step in steps):
         steps = sorted(steps, key=lambda part: part.most if part.why is BoundKind.NOT_LATER else -part.most)
-    return Fault("contradiction", reason + describe_steps(system, steps), core)
+    return Fault(FindingKind.CONTRADICTION, reason + describe_steps(system, steps), core)

@@ -14,6 +14,7 @@ from dscheck.traces.finding import (
     TraceFinding,
     unknown,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.doubting.claim_doubts import ClaimDoubts, unknown_claim
 from dscheck.traces.rules.doubting.event_inventory import EventInventory
 from dscheck.traces.rules.doubting.readings import Reading
@@ -60,7 +61,7 @@ class ClaimCheck:
             term = error.args[0]
             problem = f"The quantifier `{term.variable.name} in {term.variable.over}` has too many combinations to try."
             remedy = "Relate its events to the others by a field, as in `a.id == b.id`, or record their order."
-            return unknown(self._name, "too much work", Doubt(Cause.UNFINISHED, problem, remedy))
+            return unknown(self._name, FindingKind.TOO_MUCH_WORK, Doubt(Cause.UNFINISHED, problem, remedy))
         return self._doubts.qualified(finding)
 
     def _decided(self) -> TraceFinding:

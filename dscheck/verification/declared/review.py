@@ -15,7 +15,6 @@ from dscheck.traces.events.event import ENTRY, INDEX, Trace
 from dscheck.traces.events.node_names import NUMBERED
 from dscheck.traces.events.packed_events import kinds_of, nodes_in, packed
 from dscheck.traces.finding import (
-    MISSING_FIELD,
     ONE_PROCESS,
     UNLOGGED,
     UNPRINTED,
@@ -25,6 +24,7 @@ from dscheck.traces.finding import (
     unconfirmed,
     unknown,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.files.input_files import group_rotations
 
 _OF_SEVERAL_NODES = (mutual_exclusion.CHECK, single_leader.CHECK, replicated_log.CHECK)
@@ -45,10 +45,13 @@ _FIELDS_OF_CHECKS = (
 _HINTS = {
     (
         single_leader.CHECK,
-        "overlap seen",
+        FindingKind.OVERLAP_SEEN,
     ): "If the earlier leader was restarted, declare `action=crash` and `action=recover`.",
-    (causality.CHECK, "gap"): "If the clock also ticks at other lines, declare those too.",
-    (delivery.CHECK, "sent twice"): "`msg` is an id of one message. The name of its type belongs in `message`.",
+    (causality.CHECK, FindingKind.GAP): "If the clock also ticks at other lines, declare those too.",
+    (
+        delivery.CHECK,
+        FindingKind.SENT_TWICE,
+    ): "`msg` is an id of one message. The name of its type belongs in `message`.",
 }
 
 
@@ -58,8 +61,8 @@ def with_reading_doubts(findings: Sequence[TraceFinding], doubts: Sequence[Doubt
         return tuple(findings)
     first = doubts[0]
     short = Doubt(first.cause, "The events were not read as declared.", "Resolve that first.", first.place)
-    reviewed = (one if one.check == INPUT else _undecided(one, "undecided", short) for one in findings)
-    return (unknown(INPUT, "declarations", *doubts), *reviewed)
+    reviewed = (one if one.check == INPUT else _undecided(one, FindingKind.UNDECIDED, short) for one in findings)
+    return (unknown(INPUT, FindingKind.DECLARATIONS, *doubts), *reviewed)
 
 
 def unless_one_file_node(finding: TraceFinding, writers: Collection[str], file_nodes: Collection[str]) -> TraceFinding:
@@ -70,7 +73,7 @@ def unless_one_file_node(finding: TraceFinding, writers: Collection[str], file_n
     problem = f"All events are taken for those of one node, which is named `{nodes[0]}` after its file."
     doubt = Doubt(Cause.SETUP, problem, "In each template, capture `{node}`; or pass the logs of all nodes.")
     if finding.check in _OF_SEVERAL_NODES:
-        return _undecided(finding, "one node", doubt)
+        return _undecided(finding, FindingKind.ONE_NODE, doubt)
     if finding.outcome is TraceOutcome.REJECTED and not finding.data.get(ONE_PROCESS):
         return replace(finding, reason=f"{finding.reason}\n{doubt}")
     return finding
@@ -80,9 +83,9 @@ def with_hint(finding: TraceFinding, trace: Trace) -> TraceFinding:
     """Add to a failure the change of a declaration that may resolve it."""
     finding = with_layout_remedy(trace, finding)
     hint = _HINTS.get((finding.check, finding.kind))
-    if finding.kind == MISSING_FIELD:
+    if finding.kind == FindingKind.MISSING_FIELD:
         hint = "In the rule file, add the field after `as`."
-    elif finding.kind in ("wrong peer", "unknown node"):
+    elif finding.kind in (FindingKind.WRONG_PEER, FindingKind.UNKNOWN_NODE):
         hint = _spelling_of_peers(trace)
     return replace(finding, reason=f"{finding.reason}\n{hint}") if hint else finding
 
@@ -103,7 +106,7 @@ def unless_entries_are_cut(finding: TraceFinding, of_longer_entries: TraceFindin
         return finding
     problem = "The captured entries agree, but the words after them differ."
     remedy = "Capture each word, as in `entry={op},{key},{value}`; or end the template with `...` to ignore the rest."
-    return unconfirmed(of_longer_entries, "part of an entry", Doubt(Cause.AMBIGUOUS, problem, remedy))
+    return unconfirmed(of_longer_entries, FindingKind.PART_OF_AN_ENTRY, Doubt(Cause.AMBIGUOUS, problem, remedy))
 
 
 def unless_clocks_are_unlinked(finding: TraceFinding, trace: Trace) -> TraceFinding:
@@ -115,7 +118,7 @@ def unless_clocks_are_unlinked(finding: TraceFinding, trace: Trace) -> TraceFind
         return finding
     problem = "No delivery has a `msg`, so no clock was compared with that of a sender."
     remedy = "Give a send and its delivery one id in `msg`, such as the sender and its clock."
-    return doubted(finding, MISSING_FIELD, Doubt(Cause.INCOMPLETE, problem, remedy))
+    return doubted(finding, FindingKind.MISSING_FIELD, Doubt(Cause.INCOMPLETE, problem, remedy))
 
 
 def unless_steps_are_declared(
@@ -135,7 +138,7 @@ def unless_steps_are_declared(
     )
     options = shell_command([word for step in events for word in ("--hidden", step)])
     remedy = f"If the program omits that step, this is its bug. If it only prints no line, pass {options}."
-    return doubted(finding, "unprinted step", Doubt(Cause.INCOMPLETE, problem, remedy))
+    return doubted(finding, FindingKind.UNPRINTED_STEP, Doubt(Cause.INCOMPLETE, problem, remedy))
 
 
 def _may_record(template: Template, step: str, words: Mapping[str, str], *, is_unmatched: bool) -> bool:
@@ -159,7 +162,7 @@ def unless_vectors_are_guessed(finding: TraceFinding, guess: Doubt | None) -> Tr
     """Make a rejection unknown if the order of its events rests on a guess at the owners of vector entries."""
     if guess is None or finding.outcome is not TraceOutcome.REJECTED or finding.check == replicated_log.CHECK:
         return finding
-    return unconfirmed(finding, "assumption", guess)
+    return unconfirmed(finding, FindingKind.ASSUMPTION, guess)
 
 
 def _undecided(finding: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:
@@ -174,7 +177,7 @@ def no_check_applies(keys: Collection[str]) -> TraceFinding:
     """Return the finding for declarations with these keys that give no check anything to examine."""
     missing = [text for key, text in _COMPANIONS.items() if key in keys]
     doubt = Doubt(Cause.VACUOUS, "No check applies to the declared fields.", "\n".join((*missing, _FIELDS_OF_CHECKS)))
-    return unknown(INPUT, MISSING_FIELD, doubt)
+    return unknown(INPUT, FindingKind.MISSING_FIELD, doubt)
 
 
 def order_between_files(trace: Trace) -> Iterator[Doubt | Assumption]:

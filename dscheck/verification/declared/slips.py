@@ -10,6 +10,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, advised, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.origins import ORIGIN
 from dscheck.traces.logs.templates.reports import RECOVER
 
@@ -22,11 +23,11 @@ _PREPOSITIONS = frozenset({"for", "from", "the", "with"})
 def unless_spec_lacks_recoveries(rejection: TraceFinding, words: Mapping[str, str]) -> TraceFinding:
     """Make a rejection unknown that only says that a node restarts, which the spec does not model."""
     action = rejection.data.get("action", "")
-    if rejection.kind != "no such name" or words.get(action.lower(), action.lower()) != RECOVER:
+    if rejection.kind != FindingKind.NO_SUCH_NAME or words.get(action.lower(), action.lower()) != RECOVER:
         return rejection
     problem = f"This line is declared as `{RECOVER}`, but the spec has no recoveries of that process."
     remedy = "If it is no restart, remove the declaration. Otherwise use a spec or a --check that has recoveries."
-    return unconfirmed(rejection, "no recoveries", Doubt(Cause.SETUP, problem, remedy))
+    return unconfirmed(rejection, FindingKind.NO_RECOVERIES, Doubt(Cause.SETUP, problem, remedy))
 
 
 def with_overlapping_declarations(rejection: TraceFinding, translated: Trace, path: str) -> TraceFinding:

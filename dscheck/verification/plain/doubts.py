@@ -14,11 +14,9 @@ from typing import NamedTuple
 
 from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.causality.clock_condition import COUNTED
-from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
-from dscheck.traces.checks.single_leader import TWO_LEADERS
 from dscheck.traces.errors import shortened
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, accepted, unconfirmed, unknown, warned
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.vocabulary import (
     SUCCESSES,
     Form,
@@ -32,14 +30,12 @@ from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.survey import Column
 from dscheck.traces.logs.plain.times import never_falls
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
-from dscheck.traces.real_time.lease_overlap import OUTLASTS_LEASE
 from dscheck.verification.plain import unread_keys, unread_names
 from dscheck.verification.plain.objections import Objection
 from dscheck.verification.plain.overlaps import Overlap, overlap_of
 from dscheck.verification.plain.readings import Reading
 from dscheck.verification.plain.suggestions import Suggestion
 
-UNCLEAR_READING = "unclear reading"  # a kind of unknown finding
 _BEGINS = {LOCKS: Meaning.ACQUIRE, LEADERS: Meaning.LEADER}
 _ENDS = {LOCKS: Meaning.RELEASE, LEADERS: Meaning.FOLLOWER}
 _NOUNS = {LOCKS: "hold", LEADERS: "leadership"}
@@ -67,14 +63,16 @@ def weighed(finding: TraceFinding, reading: Reading) -> Weighed:
         if found is not None:
             doubt = Doubt(Cause.AMBIGUOUS, found.problem, found.otherwise)
             if finding.outcome is TraceOutcome.ACCEPTED:
-                return Weighed(unknown(finding.check, UNCLEAR_READING, doubt), found.suggestion)
-            return Weighed(replace(unconfirmed(finding, UNCLEAR_READING, doubt), excerpt=()), found.suggestion)
+                return Weighed(unknown(finding.check, FindingKind.UNCLEAR_READING, doubt), found.suggestion)
+            return Weighed(
+                replace(unconfirmed(finding, FindingKind.UNCLEAR_READING, doubt), excerpt=()), found.suggestion
+            )
     return Weighed(warned(finding, *_unread_beginnings(topic, reading.recognition)))
 
 
 def _is_only_a_tie_in_time(finding: TraceFinding, topic: Topic) -> bool:
     """Return whether a simulated time, which never falls in the file, has only stood still at a receive."""
-    return finding.kind == DUPLICATE and any(map(never_falls, topic.sources.get("guessed lc", ())))
+    return finding.kind == FindingKind.DUPLICATE and any(map(never_falls, topic.sources.get("guessed lc", ())))
 
 
 # --- Statuses that were not read ---
@@ -109,7 +107,7 @@ def _unclear_outcome(_: TraceFinding, topic: Topic, reading: Reading) -> Objecti
 def _unread_ending(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
     """Object if an unread event may have ended the first hold or leadership before the second began."""
     check = topic.check
-    if check == CLOCKS or finding.kind == TWO_LEADERS:
+    if check == CLOCKS or finding.kind == FindingKind.TWO_LEADERS_OF_A_TERM:
         return None
     ends_are_read = len(topic.beginnings) < len(topic.rows)
     names = reading.recognition.unread_names
@@ -171,7 +169,9 @@ def _expiry(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection 
     ttls = [column for column in survey.candidates("ttl") if column.names_at(topic.beginnings)]
     outcomes = topic.sources.get("success", [])
     has_failed_release = topic.events and any(has_failed(outcomes, row) for row in topic.events.rows(Meaning.RELEASE))
-    has_no_limit = topic.check == CLOCKS or finding.kind == TWO_LEADERS or reading.options.lease is not None
+    has_no_limit = (
+        topic.check == CLOCKS or finding.kind == FindingKind.TWO_LEADERS_OF_A_TERM or reading.options.lease is not None
+    )
     if has_no_limit or not (ttls or has_failed_release):
         return None
     overlap = overlap_of(finding, reading.of_all_records)
@@ -190,7 +190,11 @@ def _expiry(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection 
         return Objection(problem, never, "If it does, record the times, and pass --lease.")
     expires = Suggestion(f"the lock expires after {lease}", lease=lease)
     within_lease = reading.under(expires).finding(LOCKS)
-    overlaps = within_lease and within_lease.outcome is TraceOutcome.REJECTED and within_lease.kind != OUTLASTS_LEASE
+    overlaps = (
+        within_lease
+        and within_lease.outcome is TraceOutcome.REJECTED
+        and within_lease.kind != FindingKind.HELD_BEYOND_ITS_LEASE
+    )
     is_certain = overlaps and unit_of_key(ttls[0].key)
     return None if is_certain else Objection(problem, expires, "If it never does, pass --field ttl=null.")
 
@@ -214,7 +218,7 @@ def _unread_beginnings(topic: Topic, recognition: Recognition) -> Iterator[Omiss
         if recognition.survey.name_of(name) is None and unread_names.may_begin(name, topic.check):
             problem = f"The event {shortened(name)} was not read, although it may begin a {_NOUNS[topic.check]}."
             remedy = f"Give it the meaning `{_BEGINS[topic.check]}` or `ignore` with --word."
-            yield Omission(UNCLEAR_READING, problem, remedy)
+            yield Omission(FindingKind.UNCLEAR_READING, problem, remedy)
             return
 
 
@@ -260,7 +264,7 @@ def _unread_clock_event(finding: TraceFinding, topic: Topic, reading: Reading) -
     peers = topic.sources.get("peer", [])
     for row, name in recognition.unread.items():
         has_receiver = any(row in column.values and rank_of_key(column.key, "to") is not None for column in peers)
-        if finding.kind == COUNTED and (
+        if finding.kind == FindingKind.CLOCK_BEHIND_A_SEND and (
             unread_names.may_send(name) or (has_receiver and not unread_names.is_arrival(name))
         ):
             suggestion = Suggestion(f"`{name}` sends a message", words={name: Meaning.SEND})
@@ -270,7 +274,7 @@ def _unread_clock_event(finding: TraceFinding, topic: Topic, reading: Reading) -
             node == finding.core[0].node
             and next(at for at, own in recognition.nodes.names.items() if own == node) < row
         )
-        if finding.kind == BACKWARDS and unread_names.may_restart(name) and is_later_event:
+        if finding.kind == FindingKind.BACKWARDS and unread_names.may_restart(name) and is_later_event:
             suggestion = Suggestion(f"a clock must survive `{name}`", words={name: Meaning.IGNORE})
             return Objection(f"The event {shortened(name)} may restart the clock of {node}.", suggestion)
     return None

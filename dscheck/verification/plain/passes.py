@@ -6,10 +6,10 @@ from dataclasses import replace
 from dscheck.base.wording import hint, listed
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.checks.loose_traces import NOT_COMPARED
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, unconfirmed, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.mapping.mapping_notes import is_about_a_rule
 from dscheck.traces.logs.meaning.vocabulary import KEYS, Meaning, plain_name, rank_of_key
 from dscheck.traces.logs.plain.recognition import Recognition
@@ -21,7 +21,7 @@ from dscheck.traces.logs.syntax.files.input_files import group_rotations
 from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
-from dscheck.verification.plain.doubts import UNCLEAR_READING, weighed
+from dscheck.verification.plain.doubts import weighed
 from dscheck.verification.plain.native_fields import combined, has_native_fields
 from dscheck.verification.plain.readings import Reading, Verify, stated_words
 from dscheck.verification.plain.suggestions import Suggestion, with_remedy, with_suggestion
@@ -275,7 +275,9 @@ def _without_topics(reading: Reading) -> TraceReport:
     files = reading.files
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     counts = len(recognition.survey.records), len(set(recognition.nodes.names.values()))
-    result = TraceResult(files[0], name, recognition.container, "", *counts, (unknown(INPUT, UNCLEAR_READING, doubt),))
+    result = TraceResult(
+        files[0], name, recognition.container, "", *counts, (unknown(INPUT, FindingKind.UNCLEAR_READING, doubt),)
+    )
     return TraceReport(version(), (with_suggestion(result, suggestion, files, reading.options),))
 
 
@@ -396,7 +398,9 @@ def _in_both_orders(
     doubt = Doubt(Cause.ORDER, problem, f"If `{key}` is a time, pass --field ts={key}.")
     rejection = next((one for one in (by_lines, by_ticks) if one.outcome is TraceOutcome.REJECTED), None)
     finding = (
-        unconfirmed(rejection, UNCLEAR_READING, doubt) if rejection else unknown(by_ticks.check, UNCLEAR_READING, doubt)
+        unconfirmed(rejection, FindingKind.UNCLEAR_READING, doubt)
+        if rejection
+        else unknown(by_ticks.check, FindingKind.UNCLEAR_READING, doubt)
     )
     by_order = Suggestion(f"`{key}` is a logical clock, and the lines are in real-time order", fields={"ts": "null"})
     return replace(finding, excerpt=()), by_order
@@ -418,7 +422,7 @@ def _with_reading(result: TraceResult, recognition: Recognition) -> TraceResult:
 
 def _without_idle_clocks(result: TraceResult) -> TraceResult:
     """Skip causality with a note if nothing could be compared, unless it was asked for or is the only check."""
-    idle = next((finding for finding in result.findings if finding.kind == NOT_COMPARED), None)
+    idle = next((finding for finding in result.findings if finding.kind == FindingKind.NO_MESSAGE_COMPARED), None)
     if idle is None or idle.check in result.asked or len(result.answered) == 1:
         return result
     skipped = TraceFinding(idle.check, TraceOutcome.NOT_ASKED, "no receive could be compared with a send")

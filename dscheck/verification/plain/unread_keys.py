@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from dscheck.host.terminal import shell_command
-from dscheck.traces.causality.vector_rules import BACKWARDS
 from dscheck.traces.checks.loose_traces import REPEATED_ACQUIRES
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.vocabulary import plain_name, rank_of_key, word_set, words_in
 from dscheck.traces.logs.plain.leaders import reports_in
 from dscheck.traces.logs.plain.recognition import Recognition
@@ -257,7 +257,7 @@ def several_holders_in_a_node(finding: TraceFinding, topic: Topic, reading: Read
 
 def several_runs(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
     """Object if a clock goes back in a file that may hold several runs of a simulation."""
-    if topic.check == CLOCKS and finding.kind == BACKWARDS:
+    if topic.check == CLOCKS and finding.kind == FindingKind.BACKWARDS:
         for key in _unread(reading.recognition, topic.rows):
             if _words(key) & _RUNS:
                 problem = f"The clocks may begin again with each `{key.source}`."

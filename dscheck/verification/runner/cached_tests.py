@@ -4,8 +4,8 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, detail
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.verification.runner.delimited_runs import IDLE
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
@@ -19,7 +19,9 @@ def needs_true_times(report: TraceReport) -> bool:
 
 
 def _withheld_checks(report: TraceReport) -> set[str]:
-    return {finding.check for one in report.traces for finding in one.findings if finding.kind == CACHED_TEST}
+    return {
+        finding.check for one in report.traces for finding in one.findings if finding.kind == FindingKind.CACHED_TEST
+    }
 
 
 def with_true_times(report: TraceReport, again: TraceReport) -> TraceReport:
@@ -52,7 +54,7 @@ def _completed(first: TraceResult, second: TraceResult) -> TraceResult:
 
     def decided(finding: TraceFinding) -> TraceFinding:
         other = next((one for one in second.findings if _is_same_check(one, finding)), None)
-        if finding.kind != CACHED_TEST or other is None:
+        if finding.kind != FindingKind.CACHED_TEST or other is None:
             return finding
         if other.outcome is TraceOutcome.REJECTED:
             return other

@@ -19,6 +19,7 @@ from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.events.packed_events import marks_of, times_of
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import has_claims_as_fields, may_depend_on_other_lines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
@@ -145,7 +146,7 @@ def with_misspelled_keys(result: TraceResult, case: Case) -> TraceResult:
 def with_unread_clocks(acceptance: TraceFinding, case: Case) -> TraceFinding:
     """Warn that causality was accepted without a clock that the trace has under another key."""
     unread = (note for note in case.trace.notes if isinstance(note, UnreadClock))
-    return warned(acceptance, *(Omission("unread clock", str(note), "Rename the key.") for note in unread))
+    return warned(acceptance, *(Omission(FindingKind.UNREAD_CLOCK, str(note), "Rename the key.") for note in unread))
 
 
 def unless_unit_is_implausible(finding: TraceFinding, case: Case) -> TraceFinding:
@@ -167,7 +168,7 @@ def unless_unit_is_implausible(finding: TraceFinding, case: Case) -> TraceFindin
     problem = f"The times have no unit. As nanoseconds, the whole trace lasts {span:,} ns, far less than --{flag}."
     remedy = "Pass --time-unit with s, ms, us or ns."
     if finding.outcome is TraceOutcome.ACCEPTED:
-        return warned(finding, Omission("unit of time", problem, remedy))
+        return warned(finding, Omission(FindingKind.UNIT_OF_TIME, problem, remedy))
     if {"lease", "delay_min"}.isdisjoint(used):
         return finding
-    return unconfirmed(finding, "unit of time", Doubt(Cause.AMBIGUOUS, problem, remedy))
+    return unconfirmed(finding, FindingKind.UNIT_OF_TIME, Doubt(Cause.AMBIGUOUS, problem, remedy))

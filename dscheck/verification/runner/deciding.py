@@ -33,7 +33,6 @@ from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.evidence import skipped_field_notes, tied_operation_notes, untested_notes
 from dscheck.traces.checks.loose_traces import check_loosely, with_certain_messages, with_plain_claims
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
-from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, LogSpans, Place, Trace
 from dscheck.traces.events.header_fields import (
@@ -45,6 +44,7 @@ from dscheck.traces.events.header_fields import (
 )
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.finding import MATCHED_RUN, TraceFinding, TraceOutcome, without_data
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.logs.meaning.summary import node_notes
 from dscheck.traces.options import VerifyOptions, names_a_spec
@@ -383,5 +383,7 @@ def result_of(trace: Trace, file: str, findings: tuple[TraceFinding, ...]) -> Tr
 def _is_uninterpreted(result: TraceResult) -> bool:
     """Whether a trace is unknown for a reason that a mapping file may fix."""
     failed = [finding for finding in result.answered if finding.outcome is not TraceOutcome.ACCEPTED]
-    has_only_other_causes = failed and all(one.cause in _NOT_OF_READING or one.kind == CACHED_TEST for one in failed)
+    has_only_other_causes = failed and all(
+        one.cause in _NOT_OF_READING or one.kind == FindingKind.CACHED_TEST for one in failed
+    )
     return result.outcome is TraceOutcome.UNKNOWN and not has_only_other_causes

@@ -16,7 +16,8 @@ from dscheck.traces.checks import causality, mutual_exclusion, replicated_log, s
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import require_evidence
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
-from dscheck.traces.finding import DURATIONS, MISSING_SEND, TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.exclusion_review import ExclusionRun, reviewed_exclusion
 from dscheck.traces.lifetimes.node_output import NodeOutput
@@ -127,7 +128,7 @@ class DeclaredCase:
     def unless_one_node(self, finding: TraceFinding) -> TraceFinding:
         """Doubt a finding that compares nodes, if the whole file has become one node."""
         # Logs without events have deadlines too.
-        has_silent_nodes = finding.kind == DURATIONS and len(self.trace.files) > 1
+        has_silent_nodes = finding.kind == FindingKind.DURATIONS and len(self.trace.files) > 1
         if has_silent_nodes:
             return finding
         return unless_one_file_node(finding, self._run.writers, self._reader.file_nodes)
@@ -138,7 +139,7 @@ class DeclaredCase:
 
     def with_unread_send(self, rejection: TraceFinding) -> TraceFinding:
         """Cite an unread line that may log a missing send, unless the time for reading the logs again is spent."""
-        if rejection.kind == MISSING_SEND:
+        if rejection.kind == FindingKind.MISSING_SEND:
             with suppress(LimitReached), self._limits.enforced():
                 unread = self.output.unread_lines(rejection.events[0].node)
                 return slips.with_unread_send(rejection, self._rules.templates, unread)

@@ -13,7 +13,8 @@ from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.checks.other_readings import OtherReading, unless_readings_differ
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.suites import PossibleRun
-from dscheck.traces.finding import MISSING_FIELD, TraceFinding, TraceOutcome, is_of_rule, unconfirmed, unknown
+from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule, unconfirmed, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.go_tests.output import GoOutput
 from dscheck.traces.logs.readers.delimited import PARALLEL_TESTS
 from dscheck.traces.logs.syntax.files.sources import open_source
@@ -63,7 +64,7 @@ def _confirmed_by(result: TraceResult, others: Sequence[TraceResult], doubt: Dou
     worst = next(rejections, TraceFinding(INPUT, TraceOutcome.NOT_ASKED, IDLE))
     readings = [OtherReading(doubt, lambda: worst, may_acquit=True)]
     findings = (
-        unless_readings_differ(one, "unclear run", readings) if one.outcome is TraceOutcome.REJECTED else one
+        unless_readings_differ(one, FindingKind.UNCLEAR_RUN, readings) if one.outcome is TraceOutcome.REJECTED else one
         for one in result.findings
     )
     return replace(result, findings=tuple(findings))
@@ -105,7 +106,7 @@ def _has_examined(finding: TraceFinding) -> bool:
 
 
 def _skipped_if_idle(finding: TraceFinding, examined: Collection[str]) -> TraceFinding:
-    no_check_applies = (finding.check, finding.kind) == (INPUT, MISSING_FIELD)
+    no_check_applies = (finding.check, finding.kind) == (INPUT, FindingKind.MISSING_FIELD)
     may_be_skipped = finding.check in examined or no_check_applies
     if finding.cause is Cause.VACUOUS and may_be_skipped:
         return TraceFinding(finding.check, TraceOutcome.NOT_ASKED, IDLE)
@@ -117,7 +118,7 @@ def among_parallel_tests(result: TraceResult) -> TraceResult:
     findings = list(result.findings)
     for at, finding in enumerate(findings):
         if finding.outcome is TraceOutcome.REJECTED and not is_of_rule(finding):
-            findings[at] = unconfirmed(finding, "unclear run", PARALLEL_TESTS)
+            findings[at] = unconfirmed(finding, FindingKind.UNCLEAR_RUN, PARALLEL_TESTS)
     if any(finding.remedy == PARALLEL_TESTS.remedy for finding in findings):
         return replace(result, findings=tuple(findings))
     return replace(result, notes=(*result.notes, f"{PARALLEL_TESTS.problem} {PARALLEL_TESTS.remedy}"))
@@ -126,11 +127,11 @@ def among_parallel_tests(result: TraceResult) -> TraceResult:
 def among_several_files(result: TraceResult) -> TraceResult:
     """Make a verdict unknown if the lines of another file may change it, as when each node has its own file."""
     if result.outcome is not TraceOutcome.REJECTED:
-        return replace(result, findings=(unknown(INPUT, "several files", _SEVERAL_FILES), *result.findings))
+        return replace(result, findings=(unknown(INPUT, FindingKind.SEVERAL_FILES, _SEVERAL_FILES), *result.findings))
     if result.nodes > 1:
         return result
     findings = [
-        unconfirmed(one, "several files", _SEVERAL_FILES) if one.outcome is TraceOutcome.REJECTED else one
+        unconfirmed(one, FindingKind.SEVERAL_FILES, _SEVERAL_FILES) if one.outcome is TraceOutcome.REJECTED else one
         for one in result.findings
     ]
     return replace(result, findings=tuple(findings))

@@ -20,6 +20,7 @@ from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.header_fields import is_loose
 from dscheck.traces.finding import OVERLAP_LINES, TraceFinding, TraceOutcome, advised, assuming, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
 from dscheck.traces.logs.syntax.service_logs.exact_order import declares_exact_order
@@ -29,7 +30,6 @@ from dscheck.traces.wording.time_formatting import format_duration
 from dscheck.verification.runner.preparation import with_clock_options
 from dscheck.verification.runner.run_cases import RunCase
 
-FALSE_ORDER = "false order"
 _PIPES = "a tool such as Compose or honcho has merged one pipe for each node"
 _BY_TIMESTAMPS = Assumption(
     AssumptionKind.ORDER, "The timestamps contradict the order of the lines. It is violated in both, and shown by them."
@@ -109,7 +109,7 @@ def _reviewed(finding: TraceFinding, by_timestamps: TraceFinding | None, doubt: 
     if finding.outcome is not TraceOutcome.REJECTED:
         return finding
     if by_timestamps is None or by_timestamps.outcome is not TraceOutcome.REJECTED:
-        return unconfirmed(finding, FALSE_ORDER, doubt)
+        return unconfirmed(finding, FindingKind.FALSE_ORDER, doubt)
     if {event.place for event in finding.core} == {event.place for event in by_timestamps.core}:
         return finding
     return assuming(by_timestamps, _BY_TIMESTAMPS)  # The first violation by the lines may be only a reordering.

@@ -10,6 +10,7 @@ from dscheck.host.memory import resident_bytes
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import PipeNotKept
 from dscheck.traces.finding import TraceFinding, unknown
+from dscheck.traces.finding_kinds import FindingKind
 
 
 class VerificationLimits:
@@ -44,7 +45,7 @@ class VerificationLimits:
         """Return the unknown result of a check that was stopped by `LimitReached` or `MemoryError`."""
         if isinstance(cause, OutOfTime):
             doubt = Doubt(Cause.UNFINISHED, f"not decided in {self._limits.timeout:g} s;", "raise --timeout")
-            return unknown(check, "timeout", doubt)
+            return unknown(check, FindingKind.TIMEOUT, doubt)
         if isinstance(cause, PipeNotKept):
             problem = f"not decided, because a pipe could not be kept for a second reading ({cause});"
             remedy = "save the log to a file, or set TMPDIR"
@@ -53,4 +54,4 @@ class VerificationLimits:
         else:
             problem = f"not decided within {memory_limit(self._limits.max_memory) / 2**20:,.0f} MiB;"
             remedy = "raise --max-memory"
-        return unknown(check, "memory", Doubt(Cause.UNFINISHED, problem, remedy))
+        return unknown(check, FindingKind.MEMORY, Doubt(Cause.UNFINISHED, problem, remedy))

@@ -8,13 +8,13 @@ from typing import Any
 from dscheck.base.limits import LimitReached
 from dscheck.base.wording import hint
 from dscheck.traces.account import Cause, Subject
-from dscheck.traces.causality.vector_rules import DUPLICATE
 from dscheck.traces.checks import subjects_of
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.vocabulary import KEYS, may_be_plain, name_of
 from dscheck.traces.logs.syntax.fields import FIELDS, KINDS
 from dscheck.traces.logs.syntax.files.sources import NamedText, open_source
@@ -94,7 +94,7 @@ def _lacks_verdict(report: TraceReport) -> bool:
     findings = [finding for result in report.traces for finding in result.findings]
     causes = {finding.cause for finding in findings}
     # Without its messages, the ordinary readers demand a tick on every line.
-    lacks_tick = any(finding.check == "causality" and finding.kind == DUPLICATE for finding in findings)
+    lacks_tick = any(finding.check == "causality" and finding.kind == FindingKind.DUPLICATE for finding in findings)
     is_undecided = report.errors or lacks_tick or any(one.outcome is TraceOutcome.UNKNOWN for one in report.traces)
     return bool(is_undecided) and not report.interrupted and Cause.UNFINISHED not in causes
 

@@ -20,7 +20,6 @@ from dscheck.conformance.endings.ending import FINAL
 from dscheck.conformance.event_classes import EventClasses
 from dscheck.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
 from dscheck.conformance.moves import NO_HABITS, Habits
-from dscheck.conformance.search import TOO_MANY
 from dscheck.language.checked import CheckedSpec
 from dscheck.model_checking.model.settings import full_key
 from dscheck.model_checking.model.system import System
@@ -29,15 +28,14 @@ from dscheck.traces.causality.happens_before import is_program_log, may_log_send
 from dscheck.traces.events.event import EVERYWHERE, Fact, Trace
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.finding import (
-    DURATIONS,
     OTHER_DESIGN,
-    STUCK,
     TraceFinding,
     TraceOutcome,
     advised,
     assuming,
     without_data,
 )
+from dscheck.traces.finding_kinds import FindingKind
 
 PROGRAM_CHECK = "real_programs"
 _HEADING = re.compile(r'^protocol \w+ ".+"', re.MULTILINE)
@@ -128,17 +126,17 @@ def validate_with_habits(
     exact = attempt(NO_HABITS, _BRIEF_EFFORT if as_program else EFFORT, as_program=False)
     if as_program and exact.data.get(FINAL):  # `final` may ask more of a program, such as who leads in the end.
         lenient = _with_any_clocks(trace, system, attempt, habits, as_program=True)
-        return lenient if lenient.kind in (STUCK, TOO_MANY) else exact
+        return lenient if lenient.kind in (FindingKind.STUCK, FindingKind.TOO_MANY) else exact
     if exact.outcome is TraceOutcome.ACCEPTED:
         return exact
     refuses_send = "event" in exact.data and trace.events[exact.data["event"]].kind == "send"
-    refuses_send |= exact.kind == DURATIONS  # A late send may have been taken for another timeout.
+    refuses_send |= exact.kind == FindingKind.DURATIONS  # A late send may have been taken for another timeout.
     may_have_interleaved_sends = refuses_send and is_sequential
     habits_may_help = as_program or may_have_interleaved_sends or _records_timestamps(trace, system)
     if not habits_may_help:
         return exact
     lenient = _with_any_clocks(trace, system, attempt, habits, as_program=as_program)
-    was_too_brief = as_program and exact.kind == TOO_MANY
+    was_too_brief = as_program and exact.kind == FindingKind.TOO_MANY
     if was_too_brief and lenient.outcome is not TraceOutcome.ACCEPTED:
         exact = attempt(NO_HABITS, EFFORT, as_program=False)
     if as_program and exact.outcome is not TraceOutcome.ACCEPTED:
@@ -168,4 +166,8 @@ def _records_timestamps(trace: Trace, system: System) -> bool:
 
 def _progress(finding: TraceFinding) -> tuple[bool, bool, int]:
     """Rank an attempt: an acceptance is best, then an unfinished search, then the most explained events."""
-    return finding.outcome is TraceOutcome.ACCEPTED, finding.kind == TOO_MANY, finding.counts.get("explained", 0)
+    return (
+        finding.outcome is TraceOutcome.ACCEPTED,
+        finding.kind == FindingKind.TOO_MANY,
+        finding.counts.get("explained", 0),
+    )

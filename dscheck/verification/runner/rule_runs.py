@@ -15,6 +15,7 @@ from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import Omission, TraceOutcome, is_of_rule, warned
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.mapping.mapping_parser import with_mapped_settings
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.templates.reader import RuleReader
@@ -257,7 +258,7 @@ class RuleRun:
             return result
         problem = f"--set has no effect: {self.rules.path} has no constant `{unused[0]}`."
         remedy = f"Its constants are {', '.join(self.rules.constants)}."
-        return _with_warnings(result, [Omission("unused constant", problem, remedy)])
+        return _with_warnings(result, [Omission(FindingKind.UNUSED_CONSTANT, problem, remedy)])
 
     def with_typo_warnings(self, result: TraceResult, trace: Trace) -> TraceResult:
         """Warn if an accepted run has a line that nearly has the words of a template without any match."""
@@ -272,7 +273,7 @@ class RuleRun:
             if near := inventory.nearly_matching(template.text):
                 problem = f'`{template.event}` may be mistyped: no line matches "{template.text}", but some "{near}".'
                 remedy = "Correct the template, or declare those lines as another event."
-                warnings.append(Omission("mistyped template", problem, remedy))
+                warnings.append(Omission(FindingKind.MISTYPED_TEMPLATE, problem, remedy))
         return _with_warnings(result, warnings)
 
     def _notes(self, inventory: EventInventory) -> Iterator[str]:

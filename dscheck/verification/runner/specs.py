@@ -48,6 +48,7 @@ from dscheck.traces.events.header_fields import header_value, resolve_spec_path
 from dscheck.traces.events.history import FAULT_INJECTOR
 from dscheck.traces.events.packed_events import column_of, kinds_of, packed
 from dscheck.traces.finding import ONE_PROCESS, TraceFinding, TraceOutcome, doubted
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.verdict import Unreadable
@@ -172,7 +173,7 @@ class TraceSpecs:
         if finding.outcome is TraceOutcome.ACCEPTED and (lost := self._lost_settings(path, trace, file, steps.system)):
             cause = f"The header's settings are for {trace.header.spec}, which was not found and may be this spec."
             remedy = f"Pass {' '.join(lost)} to apply them, or other values to replace them."
-            return doubted(finding, "assumption", Doubt(Cause.SETUP, cause, remedy))
+            return doubted(finding, FindingKind.ASSUMPTION, Doubt(Cause.SETUP, cause, remedy))
         if finding.outcome is TraceOutcome.REJECTED and sum(map(bool, steps.actors)) == 1:
             return replace(finding, data={**finding.data, ONE_PROCESS: True})
         return finding

@@ -16,6 +16,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.progress import progress_to
 from dscheck.traces.finding import TraceFinding, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.logs.syntax.files.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
@@ -43,7 +44,8 @@ class Supervisor:
     def supervised(self, trace: Trace, check: str, decide: Callable[[], TraceFinding]) -> TraceFinding:
         """Decide and time a check of a run. A limit, Ctrl-C or an internal error makes its result unknown."""
         if self.is_interrupted:
-            return unknown(check, "interrupted", Doubt(Cause.UNFINISHED, "skipped after an interrupt;", _REPEAT))
+            doubt = Doubt(Cause.UNFINISHED, "skipped after an interrupt;", _REPEAT)
+            return unknown(check, FindingKind.INTERRUPTED, doubt)
         start_time = perf_counter()
         try:
             self.announce(trace.name, check)
@@ -52,13 +54,13 @@ class Supervisor:
         except (LimitReached, MemoryError) as cause:
             finding = self.limits.finding(check, cause)
         except ModelError as error:
-            finding = unknown(check, "model", Doubt(Cause.SETUP, error.problem, error.remedy))
+            finding = unknown(check, FindingKind.MODEL, Doubt(Cause.SETUP, error.problem, error.remedy))
         except KeyboardInterrupt:
             self.is_interrupted = True
-            finding = unknown(check, "interrupted", Doubt(Cause.UNFINISHED, "interrupted;", _REPEAT))
+            finding = unknown(check, FindingKind.INTERRUPTED, Doubt(Cause.UNFINISHED, "interrupted;", _REPEAT))
         except Exception as error:  # noqa: BLE001 - the other checks can still run
             entry = self.report_internal_error(error, trace.name)
-            finding = unknown(check, "fault", Doubt(Cause.UNFINISHED, f"{entry.message};", entry.help))
+            finding = unknown(check, FindingKind.FAULT, Doubt(Cause.UNFINISHED, f"{entry.message};", entry.help))
         return replace(finding, seconds=perf_counter() - start_time)
 
     def using_spec(self, check: str, spec: str, decide: Callable[[], TraceFinding]) -> TraceFinding:
@@ -69,7 +71,8 @@ class Supervisor:
             entries = self.report_spec_errors(error, spec)
             problem = f"the trace cannot be checked against {spec}: {'; '.join(entry.message for entry in entries)}."
             place = Place(entries[0].file, entries[0].line)
-            return unknown(check, "spec", Doubt(Cause.SETUP, problem, "Correct the spec or its settings.", place))
+            doubt = Doubt(Cause.SETUP, problem, "Correct the spec or its settings.", place)
+            return unknown(check, FindingKind.SPEC, doubt)
 
     def announce(self, file: str, activity: str) -> None:
         """Notify the observer. Trace checks have no state counts to report."""

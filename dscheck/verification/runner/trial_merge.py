@@ -21,6 +21,7 @@ from dscheck.traces.events.packed_events import PackedEvents, column_of, kinds_o
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.exclusion.sections import acquires_and_releases
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.locks import ACQUIRE
 from dscheck.traces.histories.models.transactions import has_micro_operations, steps_in
 from dscheck.traces.logs.syntax.fields import typed
@@ -30,7 +31,6 @@ from dscheck.traces.logs.syntax.times.timestamps import DAY, LOCAL, NO_YEAR, SEC
 from dscheck.traces.verdict import TraceResult
 from dscheck.traces.wording.event_descriptions import listed_values
 
-MAY_BE_ONE_RUN = "may be one run"
 _REMEDY = "Pass --merge if they are one run, or --separate if they are not."
 _MAX_COMBINATIONS = 100
 _MAX_EVENTS = 20_000  # of files that are checked together although they are not seen to share anything
@@ -218,7 +218,7 @@ def confirmed_results(results: Sequence[TraceResult], together: TraceResult | st
 
 
 def _withheld(result: TraceResult, reason: str, remedy: str = _REMEDY) -> TraceResult:
-    finding = unknown(INPUT, MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, remedy))
+    finding = unknown(INPUT, FindingKind.MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, remedy))
     return replace(result, findings=(*result.findings, finding))
 
 
@@ -230,7 +230,7 @@ def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *
     if TraceOutcome.REJECTED in outcomes or not (TraceOutcome.ACCEPTED in outcomes or is_likely):
         return finding
     alone = replace(finding, reason=f"Alone, this file is rejected: {finding.reason}")
-    return unconfirmed(alone, MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, _REMEDY))
+    return unconfirmed(alone, FindingKind.MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, _REMEDY))
 
 
 def _describe(together: TraceResult | str) -> str:

@@ -11,13 +11,13 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.runner.pass_context import PassContext
 from dscheck.verification.runner.trial_merge import is_accepted
 
-TWO_TIMES = "two times"
 _REMEDY = "Pass --mapping with a file that says `ts = {key}` if `ts` is a logical clock, or `ts = ts` if it is a time."
 
 
@@ -72,6 +72,6 @@ def confirmed_by_logger(accepted: TraceResult, by_logger: TraceResult, time_key:
         if finding.outcome is not TraceOutcome.REJECTED:
             return finding
         problem = f"violated by the logger's timestamps, but not by the field `ts`: {finding.kind}."
-        return doubted(finding, TWO_TIMES, Doubt(Cause.AMBIGUOUS, problem, _REMEDY.format(key=time_key)))
+        return doubted(finding, FindingKind.TWO_TIMES, Doubt(Cause.AMBIGUOUS, problem, _REMEDY.format(key=time_key)))
 
     return replace(by_logger, findings=tuple(map(withdrawn, by_logger.findings)))

@@ -6,11 +6,11 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.finding import EXAMINES_END, TraceOutcome, unknown, with_omissions
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.runner.delimited_runs import IDLE
 
-END_NOT_CHECKED = "end not checked"  # a kind of unknown finding
 EXAMINE_THE_END = (CONFORMANCE, replicated_log.CHECK)
 
 
@@ -33,7 +33,7 @@ def unless_end_is_unexamined(result: TraceResult, options: VerifyOptions) -> Tra
         return result  # No replica applies an entry, as in a test of elections, so all end at the same one.
     problem = "--finished asks how the run ends, but none of these checks examines that."
     remedy = "Pass --spec with a spec that has `final`, use `cut_short` in a rule, or replace --finished by --complete."
-    finding = unknown(INPUT, END_NOT_CHECKED, Doubt(Cause.VACUOUS, problem, remedy))
+    finding = unknown(INPUT, FindingKind.END_NOT_CHECKED, Doubt(Cause.VACUOUS, problem, remedy))
     return replace(result, findings=(*result.findings, finding))
 
 
@@ -45,6 +45,6 @@ def unless_time_is_unexamined(result: TraceResult, options: VerifyOptions) -> Tr
         return result
     problem = "--durations compares timestamps with a spec, but the steps of this trace were compared with none."
     finding = unknown(
-        INPUT, "durations not checked", Doubt(Cause.VACUOUS, problem, "Pass --spec, or omit --durations.")
+        INPUT, FindingKind.DURATIONS_NOT_CHECKED, Doubt(Cause.VACUOUS, problem, "Pass --spec, or omit --durations.")
     )
     return replace(result, findings=(*result.findings, finding))

@@ -26,6 +26,7 @@ from dscheck.traces.events.header_fields import (
 )
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.catalogue import MODELS, object_named
 from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions, names_a_spec
@@ -135,7 +136,7 @@ def misspelled_key_findings(trace: Trace, file: str) -> tuple[TraceFinding, ...]
         return ()
     remedy = "Correct the key, or give it a name that resembles no setting."
     doubt = Doubt(Cause.SETUP, "\n".join(lines[:_MAX_LISTED]), remedy, _header_place(trace, file))
-    return (unknown(INPUT, "header", doubt),)
+    return (unknown(INPUT, FindingKind.HEADER, doubt),)
 
 
 def _header_place(trace: Trace, file: str) -> Place:

@@ -11,6 +11,7 @@ from dscheck.traces.causality.known_order import is_declared_total, known_order
 from dscheck.traces.causality.late_sends import with_early_sends, with_timely_sends
 from dscheck.traces.causality.versions.comparison import Version, is_merge_of
 from dscheck.traces.events.event import Fact
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.facts import with_facts
 from tests.support.short_traces import trace_in
 
@@ -47,7 +48,7 @@ def test_equal_timestamps_do_not_order_invocations(events, may_be_swapped):
 def test_vector_entry_may_not_fall_between_two_chunks(monkeypatch):
     monkeypatch.setattr(vector_rules, "_CHUNK", 1)
     result = vector_rules.check_vectors(np.array([[1, 1], [2, 0], [0, 1]]), np.array([0, 2, 3]))
-    assert result.fault.kind == vector_rules.BACKWARDS
+    assert result.fault.kind == FindingKind.BACKWARDS
 
 
 @pytest.mark.parametrize(("number", "is_merge"), [(1, True), (2, False)])

@@ -9,8 +9,8 @@ import pytest
 import dscheck
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.checks.replayed_times import CACHED_TEST
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unknown
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.verification.runner import cached_tests, rule_runs, stacks, two_times
 from dscheck.verification.runner.deciding import Decider
@@ -84,12 +84,12 @@ def test_rules_and_checks_must_both_accept_every_run(of_rules, of_checks, outcom
     ],
 )
 def test_second_reading_of_a_cached_test_must_accept_the_same_run(again, outcome):
-    first = report(result(undecided(Cause.ORDER, CACHED_TEST)))
+    first = report(result(undecided(Cause.ORDER, FindingKind.CACHED_TEST)))
     assert cached_tests.with_true_times(first, report(*again)).outcome == outcome
 
 
 def test_second_reading_replaces_only_the_withheld_findings():
-    first = report(result(undecided(Cause.ORDER, CACHED_TEST), replace(REJECTED, check="delivery")))
+    first = report(result(undecided(Cause.ORDER, FindingKind.CACHED_TEST), replace(REJECTED, check="delivery")))
     again = report(result(ACCEPTED, replace(ACCEPTED, check="delivery")))
     assert cached_tests.with_true_times(first, again).outcome == "rejected"
 

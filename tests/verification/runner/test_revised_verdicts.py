@@ -11,8 +11,8 @@ from dscheck.base.limits import OutOfTime
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.checks.replayed_times import CACHED_TEST
-from dscheck.traces.finding import DURATIONS, EXAMINES_END, MISSING_FIELD
+from dscheck.traces.finding import EXAMINES_END
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, Unreadable
@@ -34,7 +34,7 @@ from tests.support.fixtures.bare_results import ACCEPTED, REJECTED, UNKNOWN, fin
 from tests.support.short_traces import trace_in
 
 OTHER = finding("accepted", "causality")
-CACHED = finding("unknown", kind=CACHED_TEST)
+CACHED = finding("unknown", kind=FindingKind.CACHED_TEST)
 DAMAGED = finding("unknown", INPUT, kind="damaged")
 UNFINISHED = finding("unknown", cause=Cause.UNFINISHED)
 VACUOUS = finding("unknown", cause=Cause.VACUOUS)
@@ -127,7 +127,7 @@ def test_a_delimited_run_may_span_several_files(alone, nodes, outcome):
     ("here", "elsewhere", "outcome"),
     [
         (VACUOUS, ACCEPTED, "accepted"),
-        (replace(VACUOUS, check=INPUT, kind=MISSING_FIELD), ACCEPTED, "accepted"),
+        (replace(VACUOUS, check=INPUT, kind=FindingKind.MISSING_FIELD), ACCEPTED, "accepted"),
         (replace(VACUOUS, check=INPUT), DAMAGED, "unknown"),
         (VACUOUS, VACUOUS, "unknown"),
         (VACUOUS, skipped(), "unknown"),
@@ -228,7 +228,8 @@ def test_only_the_operations_of_a_service_log_are_completed(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("kind", "files", "outcome"), [(DURATIONS, "ab", "accepted"), (DURATIONS, "a", "unknown"), ("", "ab", "unknown")]
+    ("kind", "files", "outcome"),
+    [(FindingKind.DURATIONS, "ab", "accepted"), (FindingKind.DURATIONS, "a", "unknown"), ("", "ab", "unknown")],
 )
 def test_only_durations_concern_the_files_without_events(monkeypatch, kind, files, outcome):
     monkeypatch.setattr(declared_runs, "unless_one_file_node", lambda *_: UNKNOWN)

@@ -37,7 +37,7 @@ def check_versions(
 ) -> VersionResult:
     """Check the versions of all keys.
 
-    The error has the kind `UNRECORDED` if it is only that writes which a version includes may not be recorded.
+    The error has the kind `unrecorded writes` if it is only that writes which a version includes may not be recorded.
 
     A versioned event other than a delivery is a write if its function names one. Without a function, it is a
     write if it introduces a dot or increases its node's own entry. All other events read, send or store a

@@ -12,6 +12,7 @@ from dscheck.base.record import record
 from dscheck.base.wording import listed
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import entries, placed, witness
 
 
@@ -112,12 +113,6 @@ def is_newer(version: Version, dot: Dot) -> bool:
     return Version(version.vector).knows(dot) or (version.dot[0] == replica and version.dot[1] > number)
 
 
-SUPERSEDED = "superseded sibling"
-LOST = "lost sibling"
-UNKNOWN_SIBLING = "sibling from nowhere"
-UNREAD = "context without a sibling"
-
-
 @record
 class HeldVersions:
     """Versions of a key that an event stores, sends or writes."""
@@ -153,7 +148,7 @@ def sibling_fault(
                 if not supersedes(upper, lower):
                     why = "they are the same"
                 reason = f"{placed(event)} stores two versions{of} as siblings, {lower} and {upper}, but {why}"
-                return Fault(SUPERSEDED, reason, (witness(event, f"{lower} and {upper}"),))
+                return Fault(FindingKind.SUPERSEDED_SIBLING, reason, (witness(event, f"{lower} and {upper}"),))
     stored_dots = {version.dot for version in stored if version.dot}
     for candidate in got:
         for version in candidate.versions:
@@ -167,7 +162,7 @@ def sibling_fault(
                 core = [witness(event, f"stores {_shown(stored)}")]
                 if candidate.event is not event:
                     core.append(witness(candidate.event, f"has {version}"))
-                return Fault(LOST, reason, tuple(core))
+                return Fault(FindingKind.LOST_SIBLING, reason, tuple(core))
     known = [version for candidate in got for version in candidate.versions]
     known_dots = {version.dot for version in known if version.dot}
     for version in stored if complete else ():
@@ -181,7 +176,7 @@ def sibling_fault(
                 for candidate in got
                 if candidate.event is not event
             ]
-            return Fault(UNKNOWN_SIBLING, reason, (witness(event, f"stores {version}"), *before))
+            return Fault(FindingKind.SIBLING_FROM_NOWHERE, reason, (witness(event, f"stores {version}"), *before))
     if returned is not None:
         context = Version(returned)
         for version in stored:
@@ -190,7 +185,9 @@ def sibling_fault(
                     f"{placed(event)} stores{of}: {_shown(stored)}; but its context {context} does not include "
                     f"{version}: a write with that context would not supersede it"
                 )
-                return Fault(UNREAD, reason, (witness(event, f"{version} not in {context}"),))
+                return Fault(
+                    FindingKind.CONTEXT_WITHOUT_A_SIBLING, reason, (witness(event, f"{version} not in {context}"),)
+                )
     return None
 
 

@@ -7,16 +7,14 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING
 from dscheck.traces.causality.versions.comparison import Version, format_dot, greatest_entries, is_newer, of_key
 from dscheck.traces.causality.versions.events import Key, Unconfirmed, VersionedEvents
 from dscheck.traces.causality.versions.records import names_a_read, sibling_dots, version_entries
 from dscheck.traces.causality.versions.writes import NumberedWrite, Writes
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import placed, witness
-
-UNRECORDED = "unrecorded writes"
 
 Before = Callable[[int, int], bool]
 
@@ -103,10 +101,10 @@ class IncludedWrites:
             last = "the trace does not have that one"
         reason = f"{placed(event)}: its version includes {format_dot(entry)}{_to_key(event)}, but {last}"
         if key in self._writes.dots and key not in self._trace.incomplete:
-            return Fault(DANGLING, reason, (witness(event, f"knows {format_dot(entry)}"),))
+            return Fault(FindingKind.DANGLING_REFERENCE, reason, (witness(event, f"knows {format_dot(entry)}"),))
         remedy = "Record each write with `vv` or `dot`, or pass --gaps."
         doubt = Doubt(Cause.INCOMPLETE, f"{reason}.", remedy, event.place)
-        self.unrecorded = self.unrecorded or Fault(UNRECORDED, doubt, (witness(event),))
+        self.unrecorded = self.unrecorded or Fault(FindingKind.UNRECORDED_WRITES, doubt, (witness(event),))
         return None
 
     def _order_fault(self, index: int, entry: Dot, number: int, write: Event) -> Fault:
@@ -117,10 +115,10 @@ class IncludedWrites:
         if writer == index:
             reason = f"{placed(event)} is {dot}{of_key(event)}, and {placed(write)}, which comes later, is {lower}"
             core = (witness(write, lower), witness(event, dot))
-            return Fault(BACKWARDS, f"{reason}: the dots of a replica must increase", core)
+            return Fault(FindingKind.BACKWARDS, f"{reason}: the dots of a replica must increase", core)
         included = f"{lower}{_to_key(event)}"
         reason = f"{placed(event)}: its version includes {included}, which {placed(write)} makes only later"
-        return Fault(CYCLE, reason, (witness(event, f"knows {lower}"), witness(write, lower)))
+        return Fault(FindingKind.CYCLE, reason, (witness(event, f"knows {lower}"), witness(write, lower)))
 
     def _context_fault(self, index: int, dots: Iterable[Dot], past: dict[str, int]) -> Fault | None:
         """Check that the writers of the dots of an event had read no write that follows this event."""
@@ -138,7 +136,7 @@ class IncludedWrites:
                     f"{placed(event)} has {format_dot(dot)}{of_key(event)}, whose writer had read {read}, "
                     f"which {placed(write)} makes only later"
                 )
-                return Fault(CYCLE, reason, (witness(event, f"knows {read}"), witness(write, read)))
+                return Fault(FindingKind.CYCLE, reason, (witness(event, f"knows {read}"), witness(write, read)))
         return None
 
     def _later_write(self, index: int, entry: Dot, past: dict[str, int]) -> tuple[int, Event] | None:

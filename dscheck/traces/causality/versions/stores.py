@@ -8,7 +8,6 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 
-from dscheck.traces.causality.vector_rules import BACKWARDS, NOT_CLOSED
 from dscheck.traces.causality.versions.comparison import (
     HeldVersions,
     Version,
@@ -24,6 +23,7 @@ from dscheck.traces.causality.versions.records import names_a_read, names_a_writ
 from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault
+from dscheck.traces.finding_kinds import FindingKind
 
 
 class Store:
@@ -181,7 +181,7 @@ class Stores:
             for node, (number, entry, cause) in store.greatest.items():
                 if number > version.vector.get(node, 0):
                     if is_held:
-                        return not_above(BACKWARDS, event, version, cause, entry)
+                        return not_above(FindingKind.BACKWARDS, event, version, cause, entry)
                     if not is_read:  # It may be a replica that never writes.
                         reason = "vv_not_lone" if event.node in self._writes.replicas else "vv_stale"
                         self._trace.unconfirmed.append(Unconfirmed(event, reason))
@@ -208,7 +208,7 @@ def _delivery_fault(event: Event, version: Version, sent: HeldVersions | None) -
         return None
     for entry in (*sent.versions, Version(sent.event.version or {})):
         if not is_kept(entry, version):
-            return not_above(NOT_CLOSED, event, version, sent.event, entry)
+            return not_above(FindingKind.NOT_CAUSALLY_CLOSED, event, version, sent.event, entry)
     return None
 
 

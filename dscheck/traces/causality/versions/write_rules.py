@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable
 
-from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DUPLICATE
 from dscheck.traces.causality.versions.comparison import Version, at_most, format_dot, not_above, of_key, supersedes
 from dscheck.traces.causality.versions.events import Key, VersionedEvents
 from dscheck.traces.causality.versions.records import context_of_dot, nonzero, version_of
 from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import entries, placed, witness
 
 
@@ -39,7 +39,7 @@ class WriteRules:
                 f"{placed(event)} is {format_dot(dot)}{of_key(event)}, but its context {entries(context)} has that "
                 "write already: it would have been read before it was written"
             )
-            return Fault(CYCLE, reason, (witness(event, f"{format_dot(dot)} in its own context"),))
+            return Fault(FindingKind.CYCLE, reason, (witness(event, f"{format_dot(dot)} in its own context"),))
         first = writes.defining_event(key, dot)
         if first is None or first == index:
             return None
@@ -48,7 +48,9 @@ class WriteRules:
             if self._trace.one_operation(event, other):
                 return None
             reason = f"{placed(event)} and {placed(other)} are both {format_dot(dot)}{of_key(event)}"
-            return Fault(DUPLICATE, reason, (witness(event, format_dot(dot)), witness(other, format_dot(dot))))
+            return Fault(
+                FindingKind.DUPLICATE, reason, (witness(event, format_dot(dot)), witness(other, format_dot(dot)))
+            )
         if context is None or (other.context is not None and nonzero(other.context) == nonzero(context)):
             return None
         had = writes.written_as(key, dot).vector
@@ -62,7 +64,7 @@ class WriteRules:
             f"{placed(event)}: {format_dot(dot)}{of_key(event)} has the context {now} here, but {was} {where} "
             f"({other.place})"
         )
-        return Fault(BACKWARDS, reason, (witness(event, now), witness(other, was)))
+        return Fault(FindingKind.BACKWARDS, reason, (witness(event, now), witness(other, was)))
 
     def _dominance_fault(self, event: Event, version: Version, seen: Iterable[tuple[Version, Event]]) -> Fault | None:
         """Check that a write without a dot dominates its context or, without one, everything that its node had seen."""
@@ -70,7 +72,7 @@ class WriteRules:
             for entry, cause in seen:
                 is_repeated = self._trace.one_operation(event, cause) and at_most(entry, version)
                 if not is_repeated and not supersedes(version, entry):
-                    kind = DUPLICATE if at_most(version, entry) else BACKWARDS
+                    kind = FindingKind.DUPLICATE if at_most(version, entry) else FindingKind.BACKWARDS
                     return not_above(kind, event, version, cause, entry, write=True)
         elif not supersedes(version, Version(event.context)):
             now, had = entries(version.vector), entries(event.context)
@@ -78,7 +80,7 @@ class WriteRules:
                 f"{placed(event)}: its version{of_key(event)} is {now}, but its writer had read "
                 f"{had}, and a write must dominate that"
             )
-            return Fault(BACKWARDS, reason, (witness(event, f"{now}, had read {had}"),))
+            return Fault(FindingKind.BACKWARDS, reason, (witness(event, f"{now}, had read {had}"),))
         return None
 
     def _duplicate_fault(self, index: int, event: Event, version: Version) -> Fault | None:
@@ -93,7 +95,7 @@ class WriteRules:
         if first == index or self._trace.one_operation(event, other):
             return None
         reason = f"two writes{of_key(event)} have the version {version}: {placed(event)} and {placed(other)}"
-        return Fault(DUPLICATE, reason, (witness(event, str(version)), witness(other, str(version))))
+        return Fault(FindingKind.DUPLICATE, reason, (witness(event, str(version)), witness(other, str(version))))
 
 
 def _vector_fault(event: Event, dot: Dot) -> Fault | None:
@@ -105,4 +107,4 @@ def _vector_fault(event: Event, dot: Dot) -> Fault | None:
         return None
     now = entries(event.version)
     reason = f"{placed(event)}: its version{of_key(event)} is {now}, but it is {version}"
-    return Fault(BACKWARDS, reason, (witness(event, now),))
+    return Fault(FindingKind.BACKWARDS, reason, (witness(event, now),))

@@ -18,6 +18,7 @@ from dscheck.traces.checks.windows.gaps import explained_by_gaps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import HistoryError, Operation, OperationTable, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.catalogue import MODEL_SPELLINGS, detect_object, object_named
 from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, SET, STACK
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
@@ -27,8 +28,6 @@ from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import STRICT, VerifyOptions
 
 Decide = Callable[[Trace], TraceFinding]
-
-_KIND = "begins late"
 
 
 def confirmed(
@@ -75,7 +74,9 @@ def confirmed(
                 return violation
             omitted = "missing lines may explain" if has_gaps else "may be older than the logs"
             return replace(violation, reason=f"{violation.reason}\nWhat {omitted} is left out here.")
-    return explained_by_gaps(rejection) if has_gaps else unconfirmed(rejection, _KIND, _doubt(history))
+    return (
+        explained_by_gaps(rejection) if has_gaps else unconfirmed(rejection, FindingKind.BEGINS_LATE, _doubt(history))
+    )
 
 
 def _naming_gaps(rejection: TraceFinding) -> TraceFinding:

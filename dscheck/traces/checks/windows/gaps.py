@@ -3,8 +3,9 @@
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 
-_OVERLAPS = ("overlap seen", "overlap possible", "two could hold")
+_OVERLAPS = (FindingKind.OVERLAP_SEEN, FindingKind.OVERLAP_POSSIBLE, FindingKind.TWO_COULD_HOLD)
 _MISSING_LINES = Doubt(
     Cause.INCOMPLETE, "The log has gaps, and missing lines may explain this.", "Verify a log that has all its lines."
 )
@@ -17,7 +18,7 @@ def is_service_log(trace: Trace) -> bool:
 
 def explained_by_gaps(rejection: TraceFinding) -> TraceFinding:
     """Make a rejection unknown, because missing lines may explain it."""
-    return unconfirmed(rejection, "gaps", _MISSING_LINES)
+    return unconfirmed(rejection, FindingKind.GAPS, _MISSING_LINES)
 
 
 def may_be_explained_by_gaps(finding: TraceFinding, trace: Trace) -> bool:

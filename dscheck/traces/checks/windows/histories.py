@@ -28,7 +28,7 @@ from dscheck.traces.causality.log_starts import (
     starts_before,
 )
 from dscheck.traces.checks import linearizability
-from dscheck.traces.checks.histories import MALFORMED, built_in_words
+from dscheck.traces.checks.histories import built_in_words
 from dscheck.traces.checks.windows.confirmation import Decide, confirmed
 from dscheck.traces.checks.windows.cut_history import Changes, changed, counterpart
 from dscheck.traces.checks.windows.gaps import is_service_log
@@ -44,6 +44,7 @@ from dscheck.traces.events.history import (
 from dscheck.traces.events.packed_events import marks_of, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.containers import ENQUEUE, PUSH
 from dscheck.traces.histories.models.registers import APPEND, WRITE
 from dscheck.traces.histories.models.transactions import has_other_updates, steps_in
@@ -88,11 +89,13 @@ def with_missing_halves(finding: TraceFinding, decide: Decide, trace: Trace, opt
         trace: the history, with its events in real-time order.
         options: those of `dscheck verify`.
     """
-    if finding.kind != MALFORMED and finding.outcome is not TraceOutcome.REJECTED:
+    if finding.kind != FindingKind.MALFORMED_HISTORY and finding.outcome is not TraceOutcome.REJECTED:
         return finding
     words = built_in_words(trace, options)
-    halves = _halves_in(trace, words) if finding.kind == MALFORMED or trace.header.gaps else _Halves()
-    if finding.kind != MALFORMED and not halves.crossed:
+    halves = (
+        _halves_in(trace, words) if finding.kind == FindingKind.MALFORMED_HISTORY or trace.header.gaps else _Halves()
+    )
+    if finding.kind != FindingKind.MALFORMED_HISTORY and not halves.crossed:
         # The checks of isolation and of workloads allow for the gaps of a trace themselves.
         if not is_service_log(trace) and finding.check != linearizability.CHECK:
             return finding

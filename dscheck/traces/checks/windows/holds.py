@@ -15,9 +15,10 @@ from dscheck.traces.causality.log_starts import (
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
-from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, undecided
+from dscheck.traces.exclusion.checker import Exclusion, undecided
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import placed, witness
 
 _NOT_ACQUIRED = Doubt(
@@ -54,7 +55,7 @@ def before_releases(trace: Trace, sections: Sequence[Section]) -> Iterator[Exclu
         release = trace.events[end]
         first_line = trace.node_logs[release.node].first_line
         if starts_before(trace.node_logs[release.node], release.place):
-            yield undecided("overlap possible", f"{placed(release)},", _NOT_ACQUIRED, (witness(release),))
+            yield undecided(FindingKind.OVERLAP_POSSIBLE, f"{placed(release)},", _NOT_ACQUIRED, (witness(release),))
         has_earlier_start = release.place != first_line and release.node in starts
         if release.time is None or not has_earlier_start:
             continue
@@ -64,7 +65,7 @@ def before_releases(trace: Trace, sections: Sequence[Section]) -> Iterator[Exclu
         certain = possible & (start.latest < times) & (times < release.time - error)
         if not possible.any():
             clocks = (CLOCKS_AGREE,) if trace.header.skew is None else ()
-            yield Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, by_timestamps=True, assumptions=clocks)
+            yield Exclusion(TraceOutcome.ACCEPTED, FindingKind.EXCLUDED, by_timestamps=True, assumptions=clocks)
             continue
         at = int(uses[certain if certain.any() else possible][0])
         other = trace.events[at]
@@ -72,8 +73,8 @@ def before_releases(trace: Trace, sections: Sequence[Section]) -> Iterator[Exclu
         core = (witness(other, "while the other holds it"), witness(release, "not released before"))
         if certain.any():
             reason = f"{seen} meanwhile, {IF_CLOCKS_AGREE}"
-            yield Exclusion(TraceOutcome.REJECTED, "overlap seen", reason, core, at, by_timestamps=True)
+            yield Exclusion(TraceOutcome.REJECTED, FindingKind.OVERLAP_SEEN, reason, core, at, by_timestamps=True)
         else:
             doubt = too_close(trace)
             doubt = Doubt(doubt.cause, doubt.problem, f"{doubt.remedy} {IF_COMPLETE}")
-            yield undecided("overlap possible", f"{seen}.", doubt, core)
+            yield undecided(FindingKind.OVERLAP_POSSIBLE, f"{seen}.", doubt, core)

@@ -12,6 +12,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.results.timeline import Timeline
 from dscheck.traces.events.history import OperationTable
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.explanation import explain, explain_briefly, failed_suppliers
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_reason
@@ -95,7 +96,7 @@ def rejection(
         reason,
         explanation.events,
         explanation.core,
-        "no order",
+        FindingKind.NO_ORDER,
         data=data,
         timelines=timelines,
     )

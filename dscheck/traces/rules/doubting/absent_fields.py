@@ -14,6 +14,7 @@ from dscheck.language.rules.terms import (
     subterms,
 )
 from dscheck.traces.finding import Omission
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.evaluating.columns import Log
 
 
@@ -32,7 +33,7 @@ def absent_fields(log: Log, claim: Claim) -> Iterator[Omission]:
         fields = [f"`{name}`" for name in sorted(names)]
         reason = f"No `{over}` has {' or '.join(fields)}, so `!= none` excludes them all from the rule."
         remedy = f"Log and capture {' and '.join(fields)}, or delete the rule."
-        yield Omission("absent field", reason, remedy, place=log.event(log.members(over)[0]).place)
+        yield Omission(FindingKind.ABSENT_FIELD, reason, remedy, place=log.event(log.members(over)[0]).place)
 
 
 def _quantifiers(violation: Term, *, is_negated: bool) -> Iterator[Quantified]:

@@ -35,6 +35,7 @@ from dscheck.traces.finding import (
     unknown,
     warned,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.doubting.absent_fields import absent_fields
 from dscheck.traces.rules.doubting.absent_strings import absent_strings
 from dscheck.traces.rules.doubting.event_inventory import EventInventory
@@ -219,10 +220,10 @@ class ClaimDoubts:
             return finding
         remedy = "If these are one node, capture `{node}` in the same way in all templates, as in `node{node}`."
         if finding.outcome is TraceOutcome.ACCEPTED:
-            return warned(finding, Omission("node names", problem, remedy))
+            return warned(finding, Omission(FindingKind.NODE_NAMES, problem, remedy))
         if not self._rules.node_fields:  # Nothing says that a number stands for a node, so these may be two.
             return assuming(finding, Assumption(AssumptionKind.IDENTITY, f"{problem} {remedy}"))
-        return unconfirmed(finding, "node names", Doubt(Cause.SETUP, problem, remedy))
+        return unconfirmed(finding, FindingKind.NODE_NAMES, Doubt(Cause.SETUP, problem, remedy))
 
     def _named_nodes(self, over: str, name: str) -> set[str]:
         """Return the nodes of some events. Those of all events exclude a file's name that stands for no node.

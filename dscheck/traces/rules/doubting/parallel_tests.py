@@ -2,6 +2,7 @@
 
 from dscheck.language.rules.terms import Claim, Operation, Quantified, Term, subterms
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.readers.delimited import PARALLEL_TESTS
 
 
@@ -9,7 +10,7 @@ def unless_tests_interfere(finding: TraceFinding, claim: Claim) -> TraceFinding:
     """Make a rejection unknown if it may relate the events of different tests."""
     if finding.outcome is not TraceOutcome.REJECTED or _needs_no_other_event(claim.by_event()[1]):
         return finding
-    return unconfirmed(finding, "unclear run", PARALLEL_TESTS)
+    return unconfirmed(finding, FindingKind.UNCLEAR_RUN, PARALLEL_TESTS)
 
 
 def _needs_no_other_event(violation: Term) -> bool:

@@ -17,9 +17,9 @@ from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks.other_readings import OtherReading, unless_readings_differ
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.evaluating.node_aliases import Aliases, UnclearValue
 
-_KIND = "node names"
 _MAX_READINGS = 32
 _REMEDY = "Name the nodes in the same way in all lines, or capture only the part that is common to them."
 
@@ -32,12 +32,12 @@ def unless_nodes_are_unclear(
         return finding
     doubt = _doubt(values[0])
     if prod(len(value.nodes) + 1 for value in values) > _MAX_READINGS:
-        return unconfirmed(finding, _KIND, doubt)
+        return unconfirmed(finding, FindingKind.NODE_NAMES, doubt)
     readings = (
         OtherReading(_doubt(value), partial(check, aliases), may_acquit=True, must_decide=True)
         for value, aliases in _readings(values)
     )
-    return unless_readings_differ(finding, _KIND, readings)
+    return unless_readings_differ(finding, FindingKind.NODE_NAMES, readings)
 
 
 def _readings(values: Sequence[UnclearValue]) -> Iterator[tuple[UnclearValue, Aliases]]:

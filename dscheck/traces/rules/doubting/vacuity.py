@@ -14,7 +14,6 @@ from dscheck.language.rules.terms import (
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.finding import (
-    ALL_EXCUSED,
     STOPPED_WHILE_BUSY,
     Omission,
     TraceFinding,
@@ -22,6 +21,7 @@ from dscheck.traces.finding import (
     limitations,
     warned,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.doubting.claim_doubts import unknown_claim
 from dscheck.traces.rules.evaluating.claim_terms import counted_events, variables_of
 from dscheck.traces.rules.evaluating.columns import Log
@@ -84,7 +84,9 @@ class Acceptance:
         is_idle = claim.stop and exempt and not len(tested)
         if is_idle and reads_optional and all(len(log.members(one.over)) for one in bound):
             problem = "The end of the run was not tested, because the rule's premise exempts every event."
-            return warned(finding, Omission("all exempt", problem, "End the run in a state that meets the premise."))
+            return warned(
+                finding, Omission(FindingKind.ALL_EXEMPT, problem, "End the run in a state that meets the premise.")
+            )
         return finding
 
     def _with_excuses(self, acceptance: TraceFinding) -> TraceFinding:
@@ -109,7 +111,9 @@ class Acceptance:
         if excused < counts.get("tested events", 1):
             return finding
         problem = "It holds only because the run was stopped too early to tell."
-        return warned(finding, Omission(ALL_EXCUSED, problem, "Let the run last longer, or pass --finished."))
+        return warned(
+            finding, Omission(FindingKind.ALL_EXCUSED, problem, "Let the run last longer, or pass --finished.")
+        )
 
     def _lack_of_neighbours(self, tested: Numbers) -> Doubt | None:
         """Return a doubt if `forall` excuses every event, as when `previous` is given the id of the row itself."""

@@ -7,6 +7,7 @@ from dscheck.base.level_names import level_named
 from dscheck.language.rules.terms import ALL_LINES, Field, Operation, RuleFile, Term, Value, terms_of
 from dscheck.traces.events.event import Place
 from dscheck.traces.finding import Omission, TraceFinding, warned
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.templates.needs import may_mean_lines
 
 Scale = Mapping[str, str]  # the level of each number
@@ -50,7 +51,7 @@ def with_traceback_warning(finding: TraceFinding, rules: RuleFile, place: Place)
         return finding
     reason = f"The traceback at {place} looks like an uncaught exception, but has the level of the line before it."
     remedy = "Log such exceptions as errors in `sys.excepthook`. If that line has logged it, pass --skip-unmatched."
-    return warned(finding, Omission("uncaught exception", reason, remedy, place=place))
+    return warned(finding, Omission(FindingKind.UNCAUGHT_EXCEPTION, reason, remedy, place=place))
 
 
 def possible_scales(numbers: set[str], keys: set[str]) -> list[Scale]:

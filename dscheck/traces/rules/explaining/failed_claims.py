@@ -25,6 +25,7 @@ from dscheck.traces.finding import (
     rejected,
     unknown,
 )
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.evaluating.bounds import Truth
 from dscheck.traces.rules.evaluating.claim_terms import counted_events
 from dscheck.traces.rules.evaluating.columns import Log
@@ -73,7 +74,9 @@ class FailedClaim:
         data[AWAITED_EVENTS] = sorted(explanation.awaited)
         if len(irreparable):
             data[IRREPARABLE] = True
-        finding = rejected(self._name, Fault("rule", summary, explanation.witnesses.oldest_first()), data=data)
+        finding = rejected(
+            self._name, Fault(FindingKind.RULE, summary, explanation.witnesses.oldest_first()), data=data
+        )
         return replace(finding, events=explanation.witnesses.offending_first(), why=explanation.why)
 
     def undecided(self, failing: Numbers, doubts: list[Doubt]) -> TraceFinding:
@@ -84,7 +87,9 @@ class FailedClaim:
         first = Doubt(first.cause, f"{summary}\n{first.problem}", first.remedy, first.place)
         witnesses = explanation.witnesses
         details = {"events": witnesses.offending_first(), "core": witnesses.oldest_first(), "why": explanation.why}
-        return unknown(self._name, "undecided", first, *others, **details, data={UNDECIDED: self._grouped(failing)})
+        return unknown(
+            self._name, FindingKind.UNDECIDED, first, *others, **details, data={UNDECIDED: self._grouped(failing)}
+        )
 
     def _explanation(self, failing: Numbers, order: tuple[int, ...] = ()) -> Explanation:
         comments = self._rules.helper_comments

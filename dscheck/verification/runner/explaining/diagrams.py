@@ -15,7 +15,8 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, Event, Fact, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import MATCHED_RUN, STUCK, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding import MATCHED_RUN, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
@@ -34,7 +35,10 @@ _MAX_VARIABLES = 6  # variables per event
 _AROUND = 2  # events of the same node to show before and after each core event
 _KINDS: Mapping[str, EventKind] = {"send": "send", "recv": "receive"}
 _OF_EXCLUSION = (single_leader.CHECK, mutual_exclusion.CHECK)
-_MAY_BE_KILLED = ("silent leader", "unknown node")  # the kinds of the rejections that `reviewed_exclusion` withholds
+_MAY_BE_KILLED = (
+    FindingKind.SILENT_LEADER,
+    FindingKind.UNKNOWN_NODE,
+)  # the kinds of the rejections that `reviewed_exclusion` withholds
 _IS_STUCK = "the run is stuck"
 _OVERVIEWS = {  # the start of the title, by the outcome of the run
     TraceOutcome.ACCEPTED: "an accepted trace",
@@ -129,7 +133,7 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
         quoted = {at: labels[places[at]].removeprefix(f"{chosen[at].node} ") for at in core}
         chosen = {at: replace(event, action=quoted.get(at, event.action)) for at, event in chosen.items()}
         notes = {at: f"{places[at]}: {roles[places[at]]}" for at in core} if trace.files else notes
-    title = _IS_STUCK if finding.kind == STUCK else f"{finding.check} is rejected"
+    title = _IS_STUCK if finding.kind == FindingKind.STUCK else f"{finding.check} is rejected"
     if len(chosen) < len(trace.events):
         title += f"; showing {len(chosen)} of {len(trace.events):,} events"
         drawn_nodes = len({event.node for event in chosen.values()})

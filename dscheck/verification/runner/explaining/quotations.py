@@ -12,7 +12,8 @@ from typing import Any
 from dscheck.results.spacetime import DiagramEvent
 from dscheck.traces.checks import CHECKS, CONFORMANCE
 from dscheck.traces.events.event import Place
-from dscheck.traces.finding import DURATIONS, TraceFinding, TraceOutcome, Witness, is_of_rule
+from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, is_of_rule
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.logs.meaning.entries import LogEntry
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
@@ -88,7 +89,9 @@ def _quoted(
     own = {one.place: entries[one.place] for one in _quotable(trace, finding) if one.place in entries}
     if not own:
         return finding
-    is_about_time = finding.kind == DURATIONS if finding.check == CONFORMANCE else finding.data.get("by_timestamps")
+    is_about_time = (
+        finding.kind == FindingKind.DURATIONS if finding.check == CONFORMANCE else finding.data.get("by_timestamps")
+    )
     times = {one.place: one.offset for one in finding.core if one.offset}
     if is_about_time and not times:
         times = logged_times({place: entry for place, entry in own.items() if not has_replay_time(place)})
