@@ -73,8 +73,6 @@ from dscheck.traces.events.packed_events import sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
     DURATIONS,
-    MATCHED_RUN,
-    OTHER_DESIGN,
     UNLOGGED,
     UNPRINTED,
     TraceFinding,
@@ -85,7 +83,7 @@ from dscheck.traces.finding import (
     limitations,
     unconfirmed,
     unknown,
-    without_data,
+    with_working_data,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.unordered_lines import tied_places
@@ -175,7 +173,7 @@ def conforms(
         declarations: the templates that have an `as`.
         ending: how to examine the end of the run; None to skip that.
         time: how to compare the timestamps with the durations, for a system that notes them; None to ignore time.
-        keeps_run: leave `MATCHED_RUN` and `OTHER_DESIGN` in the data of a rejection, for the runner.
+        keeps_run: leave the `WorkingData` in a rejection, for the runner.
     """
     classes = EventClasses(trace.events, _names_of_values(system))
     distinct = {
@@ -209,7 +207,7 @@ def conforms(
         finding = _with_unseen_deliveries(problem, unread)
     except UnknownName as error:
         return unknown(NAME, FindingKind.UNKNOWN_NODE, error.doubt)
-    return finding if keeps_run else without_data(finding, MATCHED_RUN, OTHER_DESIGN)
+    return finding if keeps_run else with_working_data(finding, None)
 
 
 def _with_unseen_deliveries(problem: _Problem, unread: Sequence[str]) -> TraceFinding:

@@ -35,7 +35,7 @@ from dscheck.model_checking.semantics.evaluate import scope_of
 from dscheck.model_checking.semantics.explaining.comparisons import values_compared
 from dscheck.model_checking.semantics.explaining.explain import explain_formula
 from dscheck.traces.events.event import Event, Place
-from dscheck.traces.finding import MATCHED_RUN, TraceFinding, Witness
+from dscheck.traces.finding import TraceFinding, Witness, WorkingData, with_working_data
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import witness
 
@@ -143,9 +143,9 @@ class StuckRun:
             "nodes": list(map(self._node, self._concerned)),
             OPEN: [one.text for one in undone],
             MID_STEP: bool(self._owed),
-            MATCHED_RUN: self._run,
         }
-        return replace(rejected(FindingKind.STUCK, joined(lines), core, **data), core=tuple(core))
+        finding = replace(rejected(FindingKind.STUCK, joined(lines), core, **data), core=tuple(core))
+        return with_working_data(finding, WorkingData(matched_run=self._run))
 
     def _without_event(self, process: Process) -> str:
         may_crash = any(rule.kind == "crash" and rule.process == process[0] for rule in self._system.rules)

@@ -48,13 +48,13 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers
 from dscheck.traces.finding import (
     DETAIL,
-    MATCHED_RUN,
-    OTHER_DESIGN,
     UNPRINTED,
     TraceFinding,
     TraceOutcome,
     Witness,
+    WorkingData,
     unconfirmed,
+    with_working_data,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.unordered_lines import tied_places
@@ -86,7 +86,7 @@ def explain_rejection(
     finding = _with_assumed_up(finding, _text_of(search), assumed_up(search, sources[0]) - {item.actor})
     holds_properties = any(not any(one.violation for one in source.path()) for source in sources)
     run = MatchedRun(search, grouped, sources)
-    finding = replace(finding, data={**finding.data, MATCHED_RUN: run, OTHER_DESIGN: holds_properties})
+    finding = with_working_data(finding, WorkingData(matched_run=run, holds_properties=holds_properties))
     if search.moves.habits.omits_steps:
         return _allow_for_unprinted_steps(finding, search, found, item)
     return finding
@@ -315,8 +315,8 @@ def violation_finding(
     previous = _previous_at_node(trace, event)
     roles = [(item.index, "broken here"), *((index, "before it") for index in previous)]
     core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
-    run = {MATCHED_RUN: MatchedRun(search, grouped, path[-1:])}
-    finding = rejected(broken.kind, "\n  ".join(lines), core, property=broken.name, **run)
+    finding = rejected(broken.kind, "\n  ".join(lines), core, property=broken.name)
+    finding = with_working_data(finding, WorkingData(matched_run=MatchedRun(search, grouped, path[-1:])))
     return _with_assumed_up(finding, text, assumed_up(search, path[at]))
 
 

@@ -39,7 +39,7 @@ class VectorFault:
         expected: the exact value, a lower bound (`backwards`, `not causally closed`) or an upper bound.
     """
 
-    kind: str
+    kind: FindingKind
     row: int
     column: int
     found: int
@@ -115,13 +115,12 @@ def _own_entry_fault(nodes: Numbers, own: Numbers, *, gaps: bool) -> VectorFault
         return None
     falls = own < before
     row = int((falls if falls.any() else is_wrong).argmax())
-    kind = (
-        FindingKind.BACKWARDS
-        if falls[row]
-        else FindingKind.GAP
-        if own[row] > before[row] or is_first[row]
-        else FindingKind.DUPLICATE
-    )
+    if falls[row]:
+        kind = FindingKind.BACKWARDS
+    elif own[row] > before[row] or is_first[row]:
+        kind = FindingKind.GAP
+    else:
+        kind = FindingKind.DUPLICATE
     return VectorFault(
         kind, row, int(nodes[row]), int(own[row]), -1 if is_first[row] else row - 1, int(before[row]) + 1
     )

@@ -43,7 +43,11 @@ from dscheck.traces.events.header_fields import (
     resolve_spec_path,
 )
 from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.finding import MATCHED_RUN, TraceFinding, TraceOutcome, without_data
+from dscheck.traces.finding import (
+    TraceFinding,
+    TraceOutcome,
+    with_working_data,
+)
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.logs.meaning.summary import node_notes
@@ -262,7 +266,7 @@ class Decider:
                 if is_drawn and is_loose(trace.header):
                     trace = with_certain_messages(trace)
                 result = with_diagrams(result, trace, self._options.drawn_from)
-        return replace(result, findings=tuple(without_data(one, MATCHED_RUN) for one in result.findings))
+        return replace(result, findings=tuple(with_working_data(one, None) for one in result.findings))
 
     def _with_stated_completeness(self, trace: Trace, file: str) -> Trace:
         """Apply --gaps, and --complete except to a run that lacks an unreadable file.

@@ -33,7 +33,7 @@ from dscheck.traces.finding import (
     TraceOutcome,
     advised,
     assuming,
-    without_data,
+    working_data,
 )
 from dscheck.traces.finding_kinds import FindingKind
 
@@ -82,11 +82,10 @@ def with_spec_advice(finding: TraceFinding, trace: Trace, checked: CheckedSpec, 
     Args:
         skips_check: `--sends-only` has kept the declared settings.
     """
-    is_rejected = finding.outcome is TraceOutcome.REJECTED
-    if not (is_rejected and has_program_check(checked) and finding.data.get(OTHER_DESIGN)):
-        finding = without_data(finding, OTHER_DESIGN)
-    if not is_rejected:
+    if finding.outcome is not TraceOutcome.REJECTED:
         return finding
+    if has_program_check(checked) and working_data(finding).holds_properties:
+        finding = replace(finding, data={**finding.data, OTHER_DESIGN: True})
     if skips_check and has_program_check(checked):
         advice = f"--check {PROGRAM_CHECK} allows more designs than the settings that --sends-only keeps"
     elif Fact.DECLARED in trace.edges.facts and not has_program_check(checked) and _is_shipped(checked):

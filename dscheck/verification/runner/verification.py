@@ -48,7 +48,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.explanation_errors import explaining, noting_explanation_errors
 from dscheck.base.progress import Observer, quiet
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import OUTLINE, TraceOutcome, without_data
+from dscheck.traces.finding import TraceOutcome, with_working_data
 from dscheck.traces.logs.go_tests.cache import GoCache
 from dscheck.traces.logs.syntax.files.input_files import trace_files
 from dscheck.traces.logs.syntax.files.sources import keeping_pipes
@@ -173,7 +173,8 @@ def _quoted(report: TraceReport, sources: Sequence[str | Trace], options: Verify
 def _without_outlines(report: TraceReport) -> TraceReport:
     """Remove the outline of its run that a rejection carries only so that `_quoted` can make an excerpt."""
     traces = (
-        replace(trace, findings=tuple(without_data(one, OUTLINE) for one in trace.findings)) for trace in report.traces
+        replace(trace, findings=tuple(with_working_data(one, None) for one in trace.findings))
+        for trace in report.traces
     )
     return replace(report, traces=tuple(traces))
 

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING, TypeAlias, cast
 
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
 from dscheck.results.timeline import Timeline
@@ -15,7 +15,12 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, Event, Fact, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import MATCHED_RUN, TraceFinding, TraceOutcome, is_of_rule
+from dscheck.traces.finding import (
+    TraceFinding,
+    TraceOutcome,
+    is_of_rule,
+    working_data,
+)
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.logs.go_tests.cache import has_replay_time
@@ -147,7 +152,7 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
 
 def _run_of(finding: TraceFinding, trace: Trace, core: Sequence[int]) -> "MatchedRun | None":
     """Return the execution behind a rejection by a spec, if that has numbered the events as `trace` does."""
-    run: MatchedRun | None = finding.data.get(MATCHED_RUN)
+    run = cast("MatchedRun | None", working_data(finding).matched_run)
     if run is None or len(run.events) != len(trace.events):
         return None
     return run if all(run.events[at].place == trace.events[at].place for at in core) else None

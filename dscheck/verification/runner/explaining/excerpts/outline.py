@@ -8,7 +8,7 @@ from typing import NamedTuple
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed, times_of
-from dscheck.traces.finding import OUTLINE, TraceOutcome
+from dscheck.traces.finding import TraceOutcome, WorkingData, with_working_data
 from dscheck.traces.verdict import TraceResult
 
 STARTS = ("recover", "started")  # the built-in action, and the name in the shipped rule files
@@ -91,10 +91,9 @@ class Outline:
 
 
 def with_outline(result: TraceResult, trace: Trace) -> TraceResult:
-    """Add the outline of a run to the data of its rejections."""
-    outline = Outline(trace)
+    """Add the outline of a run to its rejections."""
+    data = WorkingData(outline=Outline(trace))
     findings = (
-        replace(one, data={**one.data, OUTLINE: outline}) if one.outcome is TraceOutcome.REJECTED else one
-        for one in result.findings
+        with_working_data(one, data) if one.outcome is TraceOutcome.REJECTED else one for one in result.findings
     )
     return replace(result, findings=tuple(findings))

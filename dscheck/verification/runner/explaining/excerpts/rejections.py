@@ -11,11 +11,11 @@ from dscheck.traces.finding import (
     AWAITED_EVENTS,
     EXAMINES_END,
     OFFENDERS,
-    OUTLINE,
     ExcerptLine,
     TraceFinding,
     TraceOutcome,
     is_of_rule,
+    working_data,
 )
 from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.options import VerifyOptions
@@ -73,7 +73,7 @@ def with_excerpts(report: TraceReport, files: Iterable[str], options: VerifyOpti
 
 def _may_have_excerpt(finding: TraceFinding) -> bool:
     """Conformance explains the run by the steps of its spec, and a history has no lines besides its operations."""
-    is_rejection = finding.outcome is TraceOutcome.REJECTED and OUTLINE in finding.data
+    is_rejection = finding.outcome is TraceOutcome.REJECTED and working_data(finding).outline is not None
     is_quoted = any(witness.quote for witness in finding.core) or (is_of_rule(finding) and not finding.core)
     return is_rejection and is_quoted and finding.check != CONFORMANCE
 
@@ -81,7 +81,8 @@ def _may_have_excerpt(finding: TraceFinding) -> bool:
 def _excerpt(
     trace: TraceResult, finding: TraceFinding, files: Sequence[str], budget: int, options: VerifyOptions
 ) -> Iterator[ExcerptLine]:
-    outline: Outline = finding.data[OUTLINE]
+    outline = working_data(finding).outline
+    assert isinstance(outline, Outline)
     core = [witness.place for witness in (*finding.events, *finding.core)]
     files = sorted(files, key=lambda file: all(place.file != file for place in core))[:_MAX_FILES]
     proof = _proof(finding)
