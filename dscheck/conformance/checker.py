@@ -34,7 +34,6 @@ from dscheck.conformance.endings.recordable import Recordable, is_bare_hold
 from dscheck.conformance.endings.settling import Settling
 from dscheck.conformance.event_classes import EventClasses, flat_value
 from dscheck.conformance.event_translation import EventTranslator
-from dscheck.conformance.explaining.explanation import NAME, rejected
 from dscheck.conformance.free_clocks import FreeClockSteps, recorded_timestamps
 from dscheck.conformance.grouping import GroupedSteps, group_steps
 from dscheck.conformance.independence import shared_variables
@@ -51,6 +50,7 @@ from dscheck.conformance.name_matching import (
 )
 from dscheck.conformance.properties import Properties
 from dscheck.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
+from dscheck.conformance.rejections.findings import NAME, rejected
 from dscheck.conformance.step_matcher import StepMatcher
 from dscheck.conformance.timed.observability import is_time_observable
 from dscheck.conformance.timed.settings import TimeSettings

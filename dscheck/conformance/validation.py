@@ -12,20 +12,20 @@ from dscheck.base.wording import counted
 from dscheck.conformance.absences import are_faults_dated, may_recover
 from dscheck.conformance.constraints import is_whole
 from dscheck.conformance.endings.check import EndCheck
-from dscheck.conformance.explaining.explanation import (
-    NAME,
-    explain_rejection,
-    rejected,
-    unfinished_step,
-    violation_finding,
-)
-from dscheck.conformance.explaining.node_status import presumed_down
 from dscheck.conformance.free_clocks import CARRIED_CLOCK, FreeClockSteps
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.independence import Independence, detects_crashes
 from dscheck.conformance.moves import Moves
 from dscheck.conformance.pending_sends import announced_steps, overtaken_actions
 from dscheck.conformance.properties import Properties
+from dscheck.conformance.rejections.findings import (
+    NAME,
+    explain_rejection,
+    rejected,
+    unfinished_step,
+    violation_finding,
+)
+from dscheck.conformance.rejections.node_status import presumed_down
 from dscheck.conformance.search import (
     ConformanceSearch,
     Explanation,

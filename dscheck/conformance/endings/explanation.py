@@ -12,10 +12,11 @@ from dscheck.conformance.constraints import EventConstraint, SentMessage, ends_o
 from dscheck.conformance.endings.conjuncts import false_conjuncts
 from dscheck.conformance.endings.missing_steps import steps_to_final
 from dscheck.conformance.endings.settling import Settling
-from dscheck.conformance.explaining.causes import correspondence
-from dscheck.conformance.explaining.explanation import joined, reason_lines, rejected
 from dscheck.conformance.explaining.matched_run import MatchedRun
-from dscheck.conformance.explaining.send_causes import (
+from dscheck.conformance.grouping import GroupedSteps
+from dscheck.conformance.rejections.causes import correspondence
+from dscheck.conformance.rejections.findings import joined, reason_lines, rejected
+from dscheck.conformance.rejections.send_causes import (
     describe_step,
     describe_unsent,
     has_choice_of_receiver,
@@ -24,7 +25,6 @@ from dscheck.conformance.explaining.send_causes import (
     sends_made,
     step_behind_missing,
 )
-from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
 from dscheck.model_checking.engines.recordable_steps import Process
 from dscheck.model_checking.model.analysis.read_sets import read_by

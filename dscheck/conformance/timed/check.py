@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.conformance.explaining.explanation import NAME
+from dscheck.conformance.rejections.findings import NAME
 from dscheck.conformance.search import SearchResult
 from dscheck.conformance.timed.coarse_times import with_coarse_warning
 from dscheck.conformance.timed.excuse_lengths import needed_lengths

@@ -5,8 +5,8 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.base.wording import counted, listed
-from dscheck.conformance.explaining.explanation import rejected
 from dscheck.conformance.name_matching import rules_named
+from dscheck.conformance.rejections.findings import rejected
 from dscheck.conformance.timed.blame import Culprit
 from dscheck.conformance.timed.diagram import diagram_of
 from dscheck.conformance.timed.execution import Execution, Span, length_text

@@ -18,11 +18,13 @@ from typing import Any
 
 from dscheck.base.property_kinds import Method
 from dscheck.conformance.constraints import RecordedStep
-from dscheck.conformance.explaining.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
 from dscheck.conformance.explaining.matched_run import MatchedRun
-from dscheck.conformance.explaining.node_status import assumed_up, silently_crashed
-from dscheck.conformance.explaining.refusals import Refusal, RefusedStep
-from dscheck.conformance.explaining.send_causes import (
+from dscheck.conformance.explaining.spec_text import SpecText
+from dscheck.conformance.grouping import GroupedSteps
+from dscheck.conformance.rejections.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
+from dscheck.conformance.rejections.node_status import assumed_up, silently_crashed
+from dscheck.conformance.rejections.refusals import Refusal, RefusedStep
+from dscheck.conformance.rejections.send_causes import (
     describe_reading,
     describe_unsent,
     has_choice_of_receiver,
@@ -32,9 +34,7 @@ from dscheck.conformance.explaining.send_causes import (
     step_behind_missing,
     step_behind_surplus,
 )
-from dscheck.conformance.explaining.spec_text import SpecText
-from dscheck.conformance.explaining.step_choice import blocking_step, refused_step
-from dscheck.conformance.grouping import GroupedSteps
+from dscheck.conformance.rejections.step_choice import blocking_step, refused_step
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.conformance.unprinted_steps import UnprintedSteps
 from dscheck.model_checking.engines.recordable_steps import Process

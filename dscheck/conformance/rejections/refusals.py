@@ -29,11 +29,13 @@ from typing import NamedTuple
 from dscheck.base.record import mutable
 from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep, SentMessage, ends_of
-from dscheck.conformance.explaining.branches import Grounds, assignments
-from dscheck.conformance.explaining.causes import Change, last_change, last_changes, slots_of
 from dscheck.conformance.explaining.enabling_steps import Condition, disabled_enabler
-from dscheck.conformance.explaining.near_misses import NearMiss, NearMisses, are_timestamps
-from dscheck.conformance.explaining.send_causes import (
+from dscheck.conformance.explaining.spec_text import MAX_VALUES
+from dscheck.conformance.free_clocks import FreeClockSteps
+from dscheck.conformance.rejections.branches import Grounds, assignments
+from dscheck.conformance.rejections.causes import Change, last_change, last_changes, slots_of
+from dscheck.conformance.rejections.near_misses import NearMiss, NearMisses, are_timestamps
+from dscheck.conformance.rejections.send_causes import (
     DecidingStep,
     describe_reading,
     describe_sends,
@@ -46,8 +48,6 @@ from dscheck.conformance.explaining.send_causes import (
     step_behind_surplus,
     step_behind_unsent,
 )
-from dscheck.conformance.explaining.spec_text import MAX_VALUES
-from dscheck.conformance.free_clocks import FreeClockSteps
 from dscheck.conformance.search import ConformanceSearch, Explanation
 from dscheck.conformance.unprinted_steps import UnprintedSteps
 from dscheck.model_checking.semantics.explaining.comparisons import values_compared

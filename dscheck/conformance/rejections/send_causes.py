@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from dscheck.conformance.candidates import kinds_sent
 from dscheck.conformance.constraints import RecordedStep, SentMessage
-from dscheck.conformance.explaining.branches import Grounds, decisions
+from dscheck.conformance.rejections.branches import Grounds, decisions
 from dscheck.conformance.search import ConformanceSearch, Explanation
 from dscheck.model_checking.engines.recordable_steps import Actor
 from dscheck.model_checking.model.layout import State

@@ -11,12 +11,12 @@ from dscheck.base.wording import listed
 from dscheck.conformance.broadcasts import is_torn
 from dscheck.conformance.candidates import Choices, kinds_sent, recorded_parameters
 from dscheck.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
-from dscheck.conformance.explaining.branches import decisions
 from dscheck.conformance.explaining.enabling_steps import Condition
 from dscheck.conformance.explaining.spec_text import MAX_VALUES, recorded_text
 from dscheck.conformance.free_clocks import FreeClockSteps
 from dscheck.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.conformance.quorum_deliveries import is_bypassed
+from dscheck.conformance.rejections.branches import decisions
 from dscheck.model_checking.engines.recordable_steps import Process, process_set
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.traversal import conjuncts

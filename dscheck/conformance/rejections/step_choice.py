@@ -9,7 +9,7 @@ from functools import partial
 from itertools import filterfalse, islice
 
 from dscheck.conformance.constraints import RecordedStep
-from dscheck.conformance.explaining.near_misses import NearMisses
+from dscheck.conformance.rejections.near_misses import NearMisses
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
 
 _MAX_SOURCES = 200  # search states that are compared with the event
