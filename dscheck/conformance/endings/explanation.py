@@ -12,10 +12,11 @@ from dscheck.conformance.constraints import EventConstraint, SentMessage, ends_o
 from dscheck.conformance.endings.conjuncts import false_conjuncts
 from dscheck.conformance.endings.missing_steps import steps_to_final
 from dscheck.conformance.endings.settling import Settling
+from dscheck.conformance.explaining.advice import correspondence
 from dscheck.conformance.explaining.matched_run import MatchedRun
+from dscheck.conformance.explaining.reasons import joined, reason_lines
 from dscheck.conformance.grouping import GroupedSteps
-from dscheck.conformance.rejections.causes import correspondence
-from dscheck.conformance.rejections.findings import joined, reason_lines, rejected
+from dscheck.conformance.rejections.findings import rejected
 from dscheck.conformance.rejections.send_causes import (
     describe_step,
     describe_unsent,

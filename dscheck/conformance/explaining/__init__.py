@@ -1,5 +1,7 @@
-"""Explains why a log does not fit its spec, after the search has rejected it.
+"""Puts the spec's values, and a rejection that is already decided, into words.
 
-These modules also choose the finding's kind and its rejected event. The checker then tries other interpretations of the
-log according to those two, such as that some steps were not printed, so changing them can change a verdict.
+`spec_text` formats variables and messages. `reasons` assembles the text of a rejection, to which `advice` and
+`enabling_steps` add remarks. `matched_run` supplies the diagram.
+
+Nothing here builds a finding, or chooses its kind, event or core. That is the job of `rejections`.
 """

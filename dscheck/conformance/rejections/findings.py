@@ -3,51 +3,46 @@
 A rejection is built in three steps. `step_choice` selects the recorded step to blame. `_explain_refusal` classifies and
 describes why it cannot happen: as a wrong observation, a missing send, or else with `refusals.RefusedStep`. Finally,
 `_allow_for_unprinted_steps` considers that the program may not log every step.
-
-The kind of a finding, its first event and its data can change the verdict, because the checker tries other
-interpretations of the log according to them. The reason only explains.
-
-The core of a rejection consists of the event, the steps and sends that its explanation mentions, the other end of its
-message, the events that set the variables shown, and the previous event of its node.
 """
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from itertools import islice, pairwise
+from itertools import pairwise
 from typing import Any
 
 from dscheck.base.property_kinds import Method
 from dscheck.conformance.constraints import RecordedStep
+from dscheck.conformance.explaining.advice import clock_advice, correspondence
 from dscheck.conformance.explaining.matched_run import MatchedRun
+from dscheck.conformance.explaining.reasons import (
+    joined,
+    place_prefix,
+    reason_lines,
+    refusal_reason,
+    up_by_assumption,
+    with_assumed_up,
+)
 from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.conformance.grouping import GroupedSteps
-from dscheck.conformance.rejections.causes import clock_advice, correspondence, last_changes, roles_of, slots_of
+from dscheck.conformance.rejections.causes import last_changes, roles_of, slots_of
+from dscheck.conformance.rejections.cores import core_of_refusal, previous_at_node, witnesses
 from dscheck.conformance.rejections.node_status import assumed_up, silently_crashed
 from dscheck.conformance.rejections.refusals import Refusal, RefusedStep
 from dscheck.conformance.rejections.send_causes import (
     describe_reading,
     describe_unsent,
     has_choice_of_receiver,
-    last_request,
     later_sends,
-    recent_steps,
     step_behind_missing,
-    step_behind_surplus,
 )
 from dscheck.conformance.rejections.step_choice import blocking_step, refused_step
 from dscheck.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.conformance.unprinted_steps import UnprintedSteps
-from dscheck.model_checking.engines.recordable_steps import Process
-from dscheck.model_checking.model.system import up_name
 from dscheck.model_checking.semantics.evaluate import scope_of
-from dscheck.model_checking.semantics.explaining.display_names import entry_text
 from dscheck.model_checking.semantics.explaining.explain import explain_formula
-from dscheck.results.counterexample import Reason
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.packed_events import column_of, sequence_numbers
+from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import (
-    DETAIL,
     UNPRINTED,
     TraceFinding,
     TraceOutcome,
@@ -57,14 +52,10 @@ from dscheck.traces.finding import (
     with_working_data,
 )
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.logs.syntax.unordered_lines import tied_places
-from dscheck.traces.wording.event_descriptions import described, witness
+from dscheck.traces.wording.event_descriptions import described
 
 NAME = "conformance"
-_MAX_LINE_LENGTH = 300
 _MAX_ALTERNATIVES = 3
-_MAX_DETAILS = 8  # candidate steps in the reason; the data of the finding lists all
-_MAX_REASONS = 8
 _MAX_CORE = 6
 
 
@@ -83,7 +74,8 @@ def explain_rejection(
         # The kind and the event decide which other readings of the trace are tried, so only the explanation changes.
         cause = _explain_refusal(trace, search, blocking, sources)
         finding = replace(cause, kind=finding.kind, data={**finding.data, "refused": cause.data["refused"]})
-    finding = _with_assumed_up(finding, _text_of(search), assumed_up(search, sources[0]) - {item.actor})
+    silent = assumed_up(search, sources[0]) - {item.actor}
+    finding = replace(finding, reason=with_assumed_up(finding.reason, _text_of(search), silent))
     holds_properties = any(not any(one.violation for one in source.path()) for source in sources)
     run = MatchedRun(search, grouped, sources)
     finding = with_working_data(finding, WorkingData(matched_run=run, holds_properties=holds_properties))
@@ -117,61 +109,10 @@ def _explain_refusal(
     step = RefusedStep(search, item, sources)
     refusal = step.explain()
     others = [list(lines) for lines in step.candidate_steps() if not set(lines).issubset(refusal.lines)]
-    reason = _reason(trace, search, item.first.event, refusal, others)
-    core = _core_of_refusal(trace, search, item, refusal, sources[0])
+    reason = refusal_reason(trace, search.moves, item.first.event, refusal.statements, refusal.conditions, others)
+    core = core_of_refusal(trace, search, item, refusal, sources[0])
     action = item.first.recorded_name()
     return rejected(step.kind, reason, core, event=item.index, action=action, refused=[refusal.lines, *others])
-
-
-def _reason(
-    trace: Trace, search: ConformanceSearch, event: Event, refusal: Refusal, others: Sequence[Sequence[str]] = ()
-) -> str:
-    """Join the parts of an explanation. The `others`, which are candidate steps, become details."""
-    lines = [_where(event) + refusal.headline, *refusal.lines]
-    lines += clock_advice(trace, search.moves, refusal.conditions)
-    lines += correspondence(_text_of(search), refusal.conditions)
-    if others:
-        lines.append(f"{DETAIL}candidate steps:")
-        lines += [f"{DETAIL}  {line}" for other in others[:_MAX_DETAILS] for line in other]
-    return joined(lines)
-
-
-def _core_of_refusal(
-    trace: Trace, search: ConformanceSearch, item: RecordedStep, refusal: Refusal, source: Explanation
-) -> list[Witness]:
-    """Select the events to cite for a refusal, each with its role."""
-    event = item.first.event
-    roles = [(item.index, "refused"), *refusal.roles.items()]
-    other_end = _other_end(trace, event)
-    roles += ((index, "the other end of the message") for index in other_end)
-    rules = search.moves.matcher.system.rules
-    restarts = [one for one in recent_steps(search, source, item.actor) if rules[one.transition.rule].kind == "recover"]
-    roles += ((one.item.index, "restarts") for one in restarts[:1] if one.item.first.event.seq > 1)
-    roles += roles_of(refusal.changes)
-    has_ties = bool(tied_places(trace))
-    previous = _previous_at_node(trace, event) if has_ties or not refusal.roles else []
-    roles += ((index, "previous event of that node") for index in previous)
-    proof = [*refusal.proof, *other_end, *previous]
-    if has_ties:
-        proof += last_request(search, source, item) if step_behind_surplus(search, source, item) else []
-        roles += ((index, "leads up to it") for index in proof)
-    return _witnesses(trace, roles, () if item.observes else proof)
-
-
-def _witnesses(trace: Trace, roles: Sequence[tuple[int, str]], proof: Collection[int]) -> list[Witness]:
-    """Present each event once, with the first of its roles. The first event is the offending one.
-
-    A rejection becomes unknown if it cites a line whose order is unknown. Such a line is therefore omitted if it only
-    illustrates. If it is part of the `proof`, it comes early, so that a shortened core keeps it.
-    """
-    first: dict[int, str] = {}
-    for index, role in roles:
-        first.setdefault(index, role)
-    offender, *others = first
-    tied = tied_places(trace)
-    ordered = [index for index in others if trace.events[index].place not in tied]
-    unordered = [index for index in others if index not in ordered and index in proof]
-    return [witness(trace.events[index], first[index]) for index in (offender, *unordered, *ordered)]
 
 
 def _explain_missing_send(
@@ -207,35 +148,14 @@ def _explain_missing_send(
     if missing.receiver in silently_crashed(search, step.source):
         refusal.lines.append(f"that is if {text.process(missing.receiver)} has crashed, which no line says")
     elif missing.receiver in assumed_up(search, source):
-        refusal.lines.append(_up_by_assumption(text.process(missing.receiver)))
+        refusal.lines.append(up_by_assumption(text.process(missing.receiver)))
     roles = [*refusal.roles.items(), (item.index, f"continues without {missing.message[0]}")]
     send = None if item.is_lone_send else next(later_sends(search, source, item), None)
     if send and send.first.message and send.first.message.peer == missing.receiver:
         roles.append((send.index, "its next send"))
-    core = _witnesses(trace, [*roles, *roles_of(refusal.changes)], [item.index])
-    return rejected(
-        FindingKind.MISSING_SEND, _reason(trace, search, step.item.first.event, refusal), core, refused=[refusal.lines]
-    )
-
-
-def _up_by_assumption(name: str) -> str:
-    return f"{name} has no event yet, and the spec assumes that it is up"
-
-
-def _with_assumed_up(finding: TraceFinding, text: SpecText, silent: Collection[Process]) -> TraceFinding:
-    """Replace the value of `up` by the assumption behind it, for the processes that have had no event."""
-    replacements = {}
-    for process in silent:
-        process_set, number = process
-        fact = Reason(entry_text(text.system, up_name(process_set), (number,)), "true")
-        # Refusals show a value as a statement, and violations as a line of a tree.
-        for shown in (fact.statement, *reason_lines([fact])):
-            replacements[shown] = _up_by_assumption(text.process(process))
-    lines = []
-    for line in finding.reason.split("\n"):
-        content = line.lstrip(" ").removeprefix(DETAIL).lstrip(" ")
-        lines.append(line.removesuffix(content) + replacements.get(content, content))
-    return replace(finding, reason="\n".join(lines))
+    core = witnesses(trace, [*roles, *roles_of(refusal.changes)], [item.index])
+    reason = refusal_reason(trace, moves, step.item.first.event, refusal.statements, refusal.conditions)
+    return rejected(FindingKind.MISSING_SEND, reason, core, refused=[refusal.lines])
 
 
 def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None:
@@ -256,7 +176,7 @@ def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None
             deciding = step_behind_missing(search, end, missing)
             is_open = deciding and has_choice_of_receiver(search, deciding, missing)
             message = text.content(missing.message) if is_open else text.message(missing)
-            lines = [f"{_where(event)}{text.process(step.actor)} should send {message}, but its log ends."]
+            lines = [f"{place_prefix(event)}{text.process(step.actor)} should send {message}, but its log ends."]
             if deciding:
                 lines += describe_unsent(search, deciding, missing).lines
             remedy = "If the program hangs there, --finished rejects the run. If it was stopped, remove that last line."
@@ -285,8 +205,8 @@ def _explain_observation(
         refusal.lines = [f"in one possible execution, {option}" for option in options[:_MAX_ALTERNATIVES]]
     else:
         refusal.lines = [f"{matcher.system.protocol} cannot reach the observed state after the preceding steps"]
-    reason = _reason(trace, search, item.first.event, refusal)
-    core = _core_of_refusal(trace, search, item, refusal, source)
+    reason = refusal_reason(trace, search.moves, item.first.event, refusal.statements, refusal.conditions)
+    core = core_of_refusal(trace, search, item, refusal, source)
     return rejected(FindingKind.VALUES, reason, core, event=item.index, refused=[[option] for option in options])
 
 
@@ -304,57 +224,22 @@ def violation_finding(
     event, broken = item.first.event, violation.property
     lines = [f"{broken.kind} {broken.name} is broken: {broken.text}"]
     if steps and steps[-1] is None:
-        lines.append(f"by a hidden step, {'after' if any(steps) else 'before'} {_where(event)}{described(event)}")
+        lines.append(f"by a hidden step, {'after' if any(steps) else 'before'} {place_prefix(event)}{described(event)}")
     elif broken.method is Method.STEPS:
-        lines.append(f"by {_where(event)}{described(event)}")
+        lines.append(f"by {place_prefix(event)}{described(event)}")
     text = _text_of(search)
     lines += reason_lines(explain_formula(text.system, broken.condition, violation.after, violation.before))
     conditions = [(broken.condition, scope_of(text.system, violation.after, violation.before))]
     lines += clock_advice(trace, search.moves, conditions)
     lines += correspondence(text, conditions)
-    previous = _previous_at_node(trace, event)
+    previous = previous_at_node(trace, event)
     roles = [(item.index, "broken here"), *((index, "before it") for index in previous)]
-    core = _witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
-    finding = rejected(broken.kind, "\n  ".join(lines), core, property=broken.name)
-    finding = with_working_data(finding, WorkingData(matched_run=MatchedRun(search, grouped, path[-1:])))
-    return _with_assumed_up(finding, text, assumed_up(search, path[at]))
-
-
-def reason_lines(reasons: Sequence[Reason]) -> list[str]:
-    """Format the beginning of a tree of reasons as indented lines."""
-    return list(islice(_reason_lines(reasons), _MAX_REASONS))
-
-
-def _reason_lines(reasons: Sequence[Reason]) -> Iterator[str]:
-    for reason in reasons:
-        yield f"{reason.text}: {reason.value}" if reason.value else reason.text
-        yield from (f"  {line}" for line in _reason_lines(reason.because))
-
-
-def _other_end(trace: Trace, event: Event) -> list[int]:
-    """Return the index of the send of a delivery or of the delivery of a send, if their id tells it."""
-    if event.msg is None:
-        return []
-    ends = enumerate(zip(column_of(trace.events, "msg"), column_of(trace.events, "kind"), strict=True))
-    return [index for index, (msg, kind) in ends if msg == event.msg and kind != event.kind][:1]
-
-
-def _previous_at_node(trace: Trace, event: Event) -> list[int]:
-    """Return the index of the event that precedes an event in program order, if there is one."""
-    numbered = zip(column_of(trace.events, "node"), sequence_numbers(trace.events).tolist(), strict=True)
-    earlier = {index: seq for index, (node, seq) in enumerate(numbered) if node == event.node and seq < event.seq}
-    return [max(earlier, key=earlier.__getitem__)] if earlier else []
+    core = witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
+    reason = with_assumed_up("\n  ".join(lines), text, assumed_up(search, path[at]))
+    finding = rejected(broken.kind, reason, core, property=broken.name)
+    return with_working_data(finding, WorkingData(matched_run=MatchedRun(search, grouped, path[-1:])))
 
 
 def _text_of(search: ConformanceSearch) -> SpecText:
     """Return the formatter for the spec, which names the processes as the log does."""
     return search.moves.matcher.text
-
-
-def _where(event: Event) -> str:
-    return f"{event.place}: " if event.place.line else ""
-
-
-def joined(lines: Sequence[str]) -> str:
-    """Indent all lines but the first, and truncate long ones."""
-    return "\n  ".join(line if len(line) <= _MAX_LINE_LENGTH else line[: _MAX_LINE_LENGTH - 1] + "…" for line in lines)

@@ -75,6 +75,11 @@ class Refusal:
     changes: list[Change] = field(default_factory=list)
     proof: list[int] = field(default_factory=list)
 
+    @property
+    def statements(self) -> list[str]:
+        """The headline, and the lines below it."""
+        return [self.headline, *self.lines]
+
     def add(self, search: ConformanceSearch, grounds: Grounds, source: Explanation) -> None:
         """Append grounds whose values are those of a search state."""
         self.lines += grounds.lines

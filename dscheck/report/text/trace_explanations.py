@@ -6,7 +6,8 @@ from dataclasses import replace
 from math import inf
 
 from dscheck.report.text.columns import printable
-from dscheck.traces.finding import DETAIL, TraceFinding, Witness, is_of_rule, without_details
+from dscheck.traces.account import DETAIL
+from dscheck.traces.finding import TraceFinding, Witness, is_of_rule, without_details
 from dscheck.traces.verdict import TraceResult
 
 _ENDS_OF_DURATION = {"starts it": -1, "before its start": -1, "after its start": -1, "ends it": 1}  # as sort keys
