@@ -1,7 +1,9 @@
 """The constraints that recorded events put on a transition of the spec."""
 
+import enum
 from collections.abc import Mapping
 from dataclasses import field
+from enum import Enum, auto
 from typing import Any, NamedTuple
 
 from dscheck.base.record import mutable, record
@@ -83,6 +85,13 @@ class SentMessage:
         return self.receiver[1] == NOBODY
 
 
+class Envelope(enum.Enum):
+    """A part of a message other than its fields."""
+
+    KIND = enum.auto()  # It is another message altogether, or there is none.
+    RECEIVER = enum.auto()
+
+
 @record
 class Mismatch:
     """A difference between a transition and the recorded step.
@@ -93,6 +102,7 @@ class Mismatch:
         spec: its value in the spec.
         domain: the domain of `spec`; None if both are already formatted, or `recorded` is a set of alternatives.
         slot: that of the variable; None for a message or an argument.
+        envelope: the part that differs, if it is the kind or the receiver of a message.
     """
 
     what: str
@@ -100,6 +110,7 @@ class Mismatch:
     spec: Any
     domain: Domain | None = None
     slot: int | None = None
+    envelope: Envelope | None = None
 
     @property
     def is_variable(self) -> bool:

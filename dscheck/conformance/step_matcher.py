@@ -15,6 +15,7 @@ from dscheck.conformance.constraints import (
     START,
     TORN_START,
     Ends,
+    Envelope,
     EventConstraint,
     MessagePattern,
     Mismatch,
@@ -96,7 +97,8 @@ class StepMatcher:
             differences += self._message_mismatches(constraint, step, kinds)
             yield from differences
         if constraint.involves and constraint.involves.isdisjoint(note.message[0] for note in step.notes):
-            yield Mismatch("the message", " or ".join(sorted(constraint.involves)), "neither sent nor handled")
+            kinds = " or ".join(sorted(constraint.involves))
+            yield Mismatch("the message", kinds, "neither sent nor handled", envelope=Envelope.KIND)
         yield from self._argument_mismatches(constraint, step)
         yield from self.variable_mismatches(constraint.after, step.successor)
         for send in item.sends:
@@ -219,13 +221,13 @@ class StepMatcher:
     def differences(self, pattern: MessagePattern, message: Value, ends: Ends) -> Iterator[Mismatch]:
         """Yield the differences between a message and a pattern."""
         if pattern.kinds is not None and message[0] not in pattern.kinds:
-            yield Mismatch("the message", pattern.kinds, message[0])
+            yield Mismatch("the message", pattern.kinds, message[0], envelope=Envelope.KIND)
             return
         sender, receiver = ends
         peer = receiver if pattern.is_send else sender
         if pattern.peer is not None and pattern.peer != peer:
-            end = "the receiver" if pattern.is_send else "the sender"
-            yield Mismatch(end, self.text.process(pattern.peer), self.text.process(peer))
+            end, envelope = ("the receiver", Envelope.RECEIVER) if pattern.is_send else ("the sender", None)
+            yield Mismatch(end, self.text.process(pattern.peer), self.text.process(peer), envelope=envelope)
         layout = self._layout_of(message, ends)
         for key, recorded in pattern.fields.items():
             name = _name_at(key, layout)
@@ -263,7 +265,7 @@ class StepMatcher:
         transfers = [(note.message, ends_of(note)) for note in step.notes if note.note.kind in kinds]
         if not transfers:
             absent = f"absent (the step {'sends' if pattern.is_send else 'receives'} nothing)"
-            return [Mismatch("the message", self.text.pattern(constraint), absent)]
+            return [Mismatch("the message", self.text.pattern(constraint), absent, envelope=Envelope.KIND)]
         choices = list(self._choices(step, pattern.fields))
         return min((list(self._with_choices(pattern, choices, *transfer)) for transfer in transfers), key=len)
 

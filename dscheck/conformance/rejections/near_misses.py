@@ -10,7 +10,7 @@ from typing import NamedTuple
 from dscheck.base.wording import listed
 from dscheck.conformance.broadcasts import is_torn
 from dscheck.conformance.candidates import Choices, kinds_sent, recorded_parameters
-from dscheck.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
+from dscheck.conformance.constraints import STARTS, Envelope, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
 from dscheck.conformance.explaining.enabling_steps import Condition
 from dscheck.conformance.explaining.spec_text import MAX_VALUES, recorded_text
 from dscheck.conformance.free_clocks import FreeClockSteps
@@ -82,7 +82,7 @@ class NearMiss(NamedTuple):
     def differs_in_message(self) -> bool:
         """Whether the kind, the receiver or a field of a message differs, and nothing else."""
         fields = [one for one in self.mismatches if one.domain and not one.is_variable]
-        ends = [one for one in self.mismatches if one.what in ("the message", "the receiver")]
+        ends = [one for one in self.mismatches if one.envelope is not None]
         return 0 < len(self.mismatches) == len(fields) + len(ends)
 
     @property
@@ -306,7 +306,7 @@ class NearMisses:
             if send.torn is not None and send.torn != is_torn(matcher.system, sent):
                 mismatches.append(Mismatch("`torn`", str(send.torn).lower(), str(not send.torn).lower()))
             if send.is_broadcast and not matcher.broadcasts.containing(sent, mine):
-                mismatches.append(Mismatch("the receiver", "every node", "only some"))
+                mismatches.append(Mismatch("the receiver", "every node", "only some", envelope=Envelope.RECEIVER))
             name = self._sending_step(sent)
             differences = self._text.differences(mismatches) or self._conflict_of_sends(pending)
             step = "an earlier step" if sent.is_overtaken else "the previous step"
@@ -429,5 +429,5 @@ def are_timestamps(mismatches: Sequence[Mismatch]) -> bool:
 
 def _distance(mismatches: Sequence[Mismatch]) -> tuple[int, ...]:
     structural = [mismatch for mismatch in mismatches if not mismatch.is_variable]
-    is_other_kind = any(mismatch.what == "the message" for mismatch in structural)
+    is_other_kind = any(mismatch.envelope is Envelope.KIND for mismatch in structural)
     return _Rank.MESSAGE if structural else _Rank.VARIABLES, is_other_kind, len(structural), len(mismatches)

@@ -28,7 +28,7 @@ from typing import NamedTuple
 
 from dscheck.base.record import mutable
 from dscheck.conformance.candidates import kinds_sent
-from dscheck.conformance.constraints import RecordedStep, SentMessage, ends_of
+from dscheck.conformance.constraints import Envelope, RecordedStep, SentMessage, ends_of
 from dscheck.conformance.explaining.enabling_steps import Condition, disabled_enabler
 from dscheck.conformance.explaining.spec_text import MAX_VALUES
 from dscheck.conformance.free_clocks import FreeClockSteps
@@ -230,7 +230,7 @@ class RefusedStep:
             return True
         if self._is_unrelated(miss):  # The pending message is of another kind.
             return pending.is_required and not self._is_logged_next(pending, source)
-        has_other_receiver = any(one.what == "the receiver" for one in miss.mismatches)
+        has_other_receiver = any(one.envelope is Envelope.RECEIVER for one in miss.mismatches)
         is_only_late = withholding is not None and has_other_receiver and self._is_logged_next(pending, source)
         return not is_only_late
 
