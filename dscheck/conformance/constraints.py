@@ -3,7 +3,6 @@
 import enum
 from collections.abc import Mapping
 from dataclasses import field
-from enum import Enum, auto
 from typing import Any, NamedTuple
 
 from dscheck.base.record import mutable, record

@@ -86,3 +86,37 @@ class UnfairStatus(str):
     """The status of a step that is enabled at the end of a run, but that no fairness condition forces."""
 
     __slots__ = ()
+
+
+class IdleStatus(str):
+    """The status of a fair step that a cycle never enables.
+
+    Attributes:
+        status: the words that several such steps can share.
+        obstacle: what disables this one, if that is worth showing.
+    """
+
+    __slots__ = ("obstacle", "status")
+    status: str
+    obstacle: str
+
+    def __new__(cls, status: str, obstacle: str = "") -> Self:
+        """Join the two parts."""
+        text = super().__new__(cls, f"{status}; {obstacle}" if obstacle else status)
+        text.status = status
+        text.obstacle = obstacle
+        return text
+
+    def __reduce__(self) -> tuple[type[Self], tuple[str, str]]:
+        return type(self), (self.status, self.obstacle)
+
+
+class Bindings(str):
+    """The text of a `Reason` that gives quantified variables their values, such as `for p = Node[0]`."""
+
+    __slots__ = ()
+
+
+def bindings_text(assignments: str) -> Bindings:
+    """Return the text that introduces assignments such as `p = Node[0], q = Node[1]`."""
+    return Bindings(f"for {assignments}")

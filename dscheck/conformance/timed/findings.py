@@ -21,6 +21,7 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.finding import DURATIONS, TraceFinding, Witness, assuming, doubted, limitations
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import witness
+from dscheck.traces.wording.roles import DurationRole
 
 _HEAD = "this event does not fit the durations of the spec"
 _CLOCKS_AGREE = "this assumes that the clocks of the nodes agree; if they may not, pass --skew"
@@ -116,11 +117,11 @@ def timed_rejection(found: Sequence[Culprit]) -> TraceFinding:
         lines.append(f"it ends {_when(execution, span.end, execution.line_from(span.end))}")
     lines += _circumstances(found, end)
     notes = {refused: "does not fit", span.start: f"starts {interval.subject.name}", end: f"{measured}, not {allowed}"}
-    core = {refused: "ends it" if refused == span.end else "refused"}
-    side = "before" if first < span.start else "after"
-    core.setdefault(first, "starts it" if first == span.start else f"{side} its start")
+    core = {refused: DurationRole.END if refused == span.end else "refused"}
+    beside_start = DurationRole.BEFORE_START if first < span.start else DurationRole.AFTER_START
+    core.setdefault(first, DurationRole.START if first == span.start else beside_start)
     if span.end and execution.line(span.end):
-        core.setdefault(span.end, "ends it")
+        core.setdefault(span.end, DurationRole.END)
     data = {"name": interval.subject.name, "logged": length, "allowed": allowed, "too": "short" if is_short else "long"}
     finding = _rejection(lines, [execution.witness(move, role) for move, role in core.items()])
     outages = execution.search.timestamps.outages

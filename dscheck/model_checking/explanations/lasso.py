@@ -27,7 +27,7 @@ from dscheck.model_checking.semantics.replay import Run
 from dscheck.model_checking.semantics.step import Transition, transitions
 from dscheck.model_checking.semantics.temporal import InfiniteRun
 from dscheck.results.counterexample import Reason
-from dscheck.results.marked_text import DatedTruth, UnfairStatus
+from dscheck.results.marked_text import DatedTruth, IdleStatus, UnfairStatus, bindings_text
 
 _MAX_GUARDS = 4  # Maximum number of never-enabled steps whose guard is shown.
 _UNFAIR = UnfairStatus("enabled, but not fair")
@@ -108,7 +108,7 @@ def explain_lasso(
     fairness += _starved_timers(system, conditions, cycle)
     with explaining():
         obstacles.reasons += tuple(islice(_starved_steps(system, conditions, obstacles, label), _MAX_UNFAIR_STEPS))
-    bindings = (Reason(f"for {name} = {value}", "") for name, value in instance.bindings.items())
+    bindings = (Reason(bindings_text(f"{name} = {value}"), "") for name, value in instance.bindings.items())
     return LassoExplanation((*bindings, *why), tuple(fairness), obstacles, unfair)
 
 
@@ -277,8 +277,8 @@ def _never_enabled(
     blocked = [step for step in idle_steps.values() if step is not None and step.nearness >= 0]
     shown = {step.text for step in sorted(blocked, key=lambda step: -step.nearness)[:_MAX_GUARDS]}
     for text, step in idle_steps.items():
-        detail = f"; {step.text}" if step is not None and step.text in shown else ""
-        yield Reason(text, f"never enabled here{detail}")
+        obstacle = step.text if step is not None and step.text in shown else ""
+        yield Reason(text, IdleStatus("never enabled here", obstacle))
 
 
 def _starved_steps(
@@ -393,7 +393,7 @@ def explain_trap(system: System, prop: Property, instance: Instance, trap: State
         reasons = reasons[0].because
     remaining = "steps that remain possible" + (" include" if len(states) > MAX_CONFIRMED_STATES else ":")
     return (
-        *(Reason(f"for {name} = {value}", "") for name, value in instance.bindings.items()),
+        *(Reason(bindings_text(f"{name} = {value}"), "") for name, value in instance.bindings.items()),
         Reason(prop.text, DatedTruth("false here and in every state that can follow"), reasons),
         Reason(f"{remaining} {', '.join(rules)}" if rules else "no step is possible", ""),
     )

@@ -135,7 +135,8 @@ class ChangeNeed:
     @property
     def suitably(self) -> str:
         """The text for a claim about all steps, which ignores assignments of unhelpful values."""
-        if not self.text.startswith("set "):
+        variable, _ = self.scope.layout.slots[self.slot]
+        if variable.role == "timer":
             return self.text
         if self.condition is None:
             return f"{self.text} to another value"

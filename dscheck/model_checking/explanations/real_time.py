@@ -22,7 +22,7 @@ from dscheck.model_checking.timing.runs.history import TimedRun
 from dscheck.model_checking.timing.runs.thresholds import Threshold, Thresholds, WrittenBound, written_bound
 from dscheck.model_checking.timing.runs.times import MAX_ROUNDED_STEPS
 from dscheck.results.counterexample import Counterexample, Reason
-from dscheck.results.marked_text import DatedTruth
+from dscheck.results.marked_text import DatedTruth, bindings_text
 
 _MAX_LIMITS = 8
 _COMPARISONS = {
@@ -95,7 +95,7 @@ def explain_lateness(prop: Property, times: Times, start: int) -> tuple[Reason, 
     unit = run.timing.durations.unit
     limit = time_text(run.timing.durations.within[prop.name], unit)
     return (
-        *(Reason(f"for {name} = {value}", "") for name, value in wait.instance.bindings.items()),
+        *(Reason(bindings_text(f"{name} = {value}"), "") for name, value in wait.instance.bindings.items()),
         *([] if left == "true" else [Reason(left, DatedTruth(f"true {place}"))]),
         Reason(right, DatedTruth(f"false from time {time_text(since, unit)} to {time_text(until, unit)}"), deeper),
         Reason(f"the wait lasts {amount_text(until - since, unit)}, but the limit is {limit}", ""),

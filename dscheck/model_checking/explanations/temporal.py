@@ -8,7 +8,7 @@ from dscheck.model_checking.model.temporal import Atom, Compound, Formula, range
 from dscheck.model_checking.semantics.explaining.explain import explain_formula
 from dscheck.model_checking.semantics.temporal import FinitePrefix, InfiniteRun
 from dscheck.results.counterexample import Reason
-from dscheck.results.marked_text import DatedTruth
+from dscheck.results.marked_text import DatedTruth, bindings_text
 
 _MAX_OPERANDS = 4  # The number of operands that are explained where all of them matter.
 
@@ -72,7 +72,7 @@ class TemporalExplanation:
         in_range = (place for place, case in enumerate(formula.operands) if self._is_in_range(case, at))
         for place in alone[:1] or islice(in_range, _MAX_OPERANDS):
             reasons = tuple(self._at(formula.operands[place], at))
-            yield from (Reason(f"for {formula.bindings[place]}", "", reasons),) if formula.bindings else reasons
+            yield from (Reason(bindings_text(formula.bindings[place]), "", reasons),) if formula.bindings else reasons
 
     def _is_in_range(self, case: Formula, at: int) -> bool:
         """Return false for the case of a quantifier that stands for a value outside its computed set."""

@@ -10,7 +10,16 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.results.counterexample import Counterexample
-from dscheck.results.marked_text import Basis, CheckReason, CommandAdvice, DatedTruth, SolverRefutation, UnfairStatus
+from dscheck.results.marked_text import (
+    Basis,
+    Bindings,
+    CheckReason,
+    CommandAdvice,
+    DatedTruth,
+    IdleStatus,
+    SolverRefutation,
+    UnfairStatus,
+)
 from dscheck.results.verdict import EXHAUSTIVE, PROVED_FROM_HISTORIES, REFUTED_FROM_HISTORIES, Caution
 from dscheck.traces.finding import Witness
 
@@ -45,8 +54,17 @@ def _begins_with_violation(reason: str, name: str) -> bool:
     return re.match(rf"{re.escape(words)}\b", reason) is not None
 
 
+def marked_texts_of_reason(values: Mapping[str, Any]) -> dict[str, str]:
+    """Return the `text` and `value` of a saved `Reason` as instances of the classes that they had."""
+    text = values["text"]
+    return {"text": Bindings(text) if text.startswith("for ") else text, "value": marked_value(values["value"])}
+
+
 def marked_value(value: str) -> str:
     """Return the value of a saved `Reason` as an instance of the class that it had."""
+    if value.startswith("never enabled here"):
+        status, _, obstacle = value.partition("; ")
+        return IdleStatus(status, obstacle)
     if _DATED_TRUTH.match(value):
         return DatedTruth(value)
     return UnfairStatus(value) if "not fair" in value else value

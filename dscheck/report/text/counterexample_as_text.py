@@ -30,7 +30,7 @@ from dscheck.results.counterexample import (
     expires_in,
     match_messages,
 )
-from dscheck.results.marked_text import DatedTruth, UnfairStatus
+from dscheck.results.marked_text import Bindings, DatedTruth, IdleStatus, UnfairStatus, bindings_text
 from dscheck.results.times_with_units import with_units
 
 _INDENT = 4
@@ -337,10 +337,13 @@ def _is_routine(reason: Reason) -> bool:
 def _fairness(reasons: tuple[Reason, ...], repeats: bool, style: Style) -> Iterator[str]:
     """Explain why the lasso is fair, grouping consecutive steps that have the same reason."""
     details: dict[str, list[str]] = {}
+    statuses = []
     for reason in reasons:
-        value, _, detail = reason.value.partition("; ")
-        details.setdefault(value, []).extend([detail] if detail else [])
-    groups = fairness_groups([Reason(reason.text, reason.value.partition("; ")[0]) for reason in reasons])
+        value = reason.value
+        status, obstacle = (value.status, value.obstacle) if isinstance(value, IdleStatus) else (value, "")
+        details.setdefault(status, []).extend([obstacle] if obstacle else [])
+        statuses.append(Reason(reason.text, status))
+    groups = fairness_groups(statuses)
     column = max((display_width(texts[0]) for value, texts in groups if value and len(texts) == 1), default=0)
     column = min(_MAX_FORMULA_WIDTH, column)
     head = f"{' ' * _INDENT}{style('heading', 'fair')}  "
@@ -532,7 +535,7 @@ def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
     Two kinds of nodes may exceed the limit: the first values of a formula, and the node that says at which step a
     kept value was read.
     """
-    bindings = {reason.text for reason in reasons if reason.text.startswith("for ")}
+    bindings = {reason.text for reason in reasons if isinstance(reason.text, Bindings)}
     dated_by: dict[tuple[int, ...], tuple[int, ...]] = {}  # the nearest node at or above each that names a step
 
     def ranks(nodes: Iterable[Reason], parent: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
@@ -545,13 +548,13 @@ def _most_telling(reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
             is_dated = _has_position(node) and not any(_has_position(one) for one in node.because)
             if not parent:
                 rank = 0
-            elif f"for {node.text} = {node.value}" in bindings:
+            elif bindings_text(f"{node.text} = {node.value}") in bindings:
                 rank = sys.maxsize
             elif is_dated:
                 rank = 2
-            elif _is_aggregate(node) or (node.text.startswith("for ") and _has_aggregate(node)):
+            elif _is_aggregate(node) or (isinstance(node.text, Bindings) and _has_aggregate(node)):
                 rank = 1
-            elif not node.because or node.text.startswith("for ") or (len(parent) == 1 and not node.value):
+            elif not node.because or isinstance(node.text, Bindings) or (len(parent) == 1 and not node.value):
                 rank = 2 if node.value else 1
             else:
                 rank = 2 + len(parent)

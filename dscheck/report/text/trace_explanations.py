@@ -9,8 +9,9 @@ from dscheck.report.text.columns import printable
 from dscheck.traces.account import DETAIL
 from dscheck.traces.finding import TraceFinding, Witness, is_of_rule, without_details
 from dscheck.traces.verdict import TraceResult
+from dscheck.traces.wording.roles import DurationRole
 
-_ENDS_OF_DURATION = {"starts it": -1, "before its start": -1, "after its start": -1, "ends it": 1}  # as sort keys
+_ENDS_OF_DURATION: dict[str, int] = {role: 1 if role is DurationRole.END else -1 for role in DurationRole}  # sort keys
 
 
 def core_of(finding: TraceFinding) -> tuple[Witness, ...]:
@@ -41,7 +42,7 @@ def reason_beside_core(finding: TraceFinding, *, with_details: bool = False) -> 
             described = f"{event.place}: {event.text}"
             reason = re.sub(rf"\n.* · {re.escape(f'{event.text} ({event.place})')}(?!.)", "", reason)
             reason = reason.removeprefix(f"{described}: ").removeprefix(f"{event.place}: ")
-            if event.role in ("starts it", "ends it"):  # of a duration
+            if event.role in (DurationRole.START, DurationRole.END):
                 reason = re.sub(rf"\n  it \w+ at {re.escape(described)}(?!.)", "", reason)
             reason = f"{reason}\n".replace(f"{described}\n", f"{event.place}\n").removesuffix("\n")
     return reason

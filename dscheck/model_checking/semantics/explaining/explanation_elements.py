@@ -28,6 +28,7 @@ from dscheck.model_checking.semantics.explaining.explanation_lines import (
     value_text,
 )
 from dscheck.model_checking.semantics.explaining.explanation_trees import Node, Process, Subject
+from dscheck.results.marked_text import bindings_text
 
 _MAX_NON_WITNESSES = 4  # A false `exists` over at most this many elements explains each of them.
 _MAX_MEMBERS = 8  # The number of elements that a line lists.
@@ -105,7 +106,7 @@ def choice_line(choices: Sequence[Choice], because: Iterable[Node], *, is_true: 
         label = _label(choice.element, element_of(choice.quantifier.over.domain), choice.scope)
         labels.append(label)
         bindings.append(f"{written_binder(choice.scope.system, choice.quantifier)} = {label.text}")
-    text = f"for {', '.join(bindings)}"
+    text = bindings_text(", ".join(bindings))
     value = "true" if is_true else "false"
     return Node(text, value, tuple(because), is_boolean=True, shows_status_of=_crashed_among(labels))
 

@@ -123,7 +123,7 @@ class Operands:
             return
         event = uncounted_event(count, term, self._witnesses.involved, count.members(term).sure)
         if len(event) and (conjunct := false_conjunct(members, event)):
-            self._witnesses.add(term.variable, int(event[0]), "uncounted")
+            self._witnesses.add(term.variable, int(event[0]), "uncounted", is_count=True)
             yield f"{count.run.log.event(int(event[0])).place} would count, but {conjunct.text} is false"
 
     def _set(self, part: Part) -> Iterator[str]:
@@ -163,9 +163,11 @@ class Operands:
             undecided = _first_of_each(undecided[~np.isin(codes[undecided], codes[sure])], codes)
         shown = sure[-_MAX_MEMBERS:].tolist()
         for position in shown:
-            self._witnesses.add(term.variable, position, "counted" if part.bindings else "")
+            self._witnesses.add(
+                term.variable, position, "counted" if part.bindings else "", is_count=bool(part.bindings)
+            )
         for position in undecided[: _MAX_MEMBERS - len(shown)].tolist():
-            self._witnesses.add(term.variable, position, "possible counted")
+            self._witnesses.add(term.variable, position, "possible counted", is_count=True)
         return sure, undecided
 
     def _show_extreme(self, part: Part, term: Quantified, events: Numbers, qualifier: str) -> None:

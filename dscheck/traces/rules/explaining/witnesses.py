@@ -7,6 +7,7 @@ from dscheck.traces.rules.evaluating.columns import Time
 from dscheck.traces.rules.evaluating.evaluation import Evaluation
 from dscheck.traces.rules.evaluating.values import MISSING
 from dscheck.traces.wording.event_descriptions import shortened
+from dscheck.traces.wording.roles import CountingRole
 
 
 class Witnesses:
@@ -19,12 +20,19 @@ class Witnesses:
     def __init__(self, run: Evaluation) -> None:
         self._run = run
         self._shown: dict[int, tuple[Variable, list[str]]] = {}
+        self._not_only_counted: set[int] = set()
         self.involved: list[int] = []
 
-    def add(self, variable: Variable, position: int, qualifier: str = "") -> None:
-        """Add an event. A qualifier such as `nearest` precedes the name of its variable."""
+    def add(self, variable: Variable, position: int, qualifier: str = "", *, is_count: bool = False) -> None:
+        """Add an event. A qualifier such as `nearest` precedes the name of its variable.
+
+        Args:
+            is_count: the event is shown only because a count includes or excludes it.
+        """
         _, roles = self._shown.setdefault(position, (variable, []))
         roles.append(f"{qualifier} {variable.name}".strip())
+        if not is_count:
+            self._not_only_counted.add(position)
         if not qualifier:
             self.involved.append(position)
 
@@ -49,7 +57,10 @@ class Witnesses:
                     words.append(f"at +{seconds(log.column(Time.ELAPSED)[position])}")
             elif name not in ("node", "action"):
                 words.append(f"{name}={shortened(log.values.texts[code])}")
-        return Witness(event.place, " ".join(words), ", ".join(filter(None, dict.fromkeys(roles))), event.node)
+        role = ", ".join(filter(None, dict.fromkeys(roles)))
+        if position not in self._not_only_counted:
+            role = CountingRole(role)
+        return Witness(event.place, " ".join(words), role, event.node)
 
 
 def seconds(nanoseconds: float) -> str:

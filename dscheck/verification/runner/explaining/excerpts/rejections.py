@@ -20,6 +20,7 @@ from dscheck.traces.finding import (
 from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.traces.wording.roles import CountingRole
 from dscheck.traces.wording.time_formatting import format_duration
 from dscheck.verification.runner.explaining.excerpts.lines import (
     Line,
@@ -40,7 +41,6 @@ _MAX_NODES = 5  # whose histories are followed
 _MAX_PROOF = 4  # lines of a core around which many lines are read
 _MAX_OFFENDERS = 50  # groups whose nodes are looked up
 _MAX_ATTEMPTS = 6  # rejections for which the logs are read again
-_ONLY_COUNTED = re.compile(r"(?:(?:possible |un)?counted \w+(?:, )?)+")
 _BELOW_MILLISECONDS = re.compile(r"(?<=\d\d:\d\d:\d\d[.,]\d{3})\d*Z?$")
 
 
@@ -120,7 +120,7 @@ def _excerpt(
 def _proof(finding: TraceFinding) -> list[Place]:
     """Return the places of the core, beginning with the offending one. Events that are merely counted are omitted."""
     witnesses = (*finding.events, *finding.core)
-    places = [witness.place for witness in witnesses if not _ONLY_COUNTED.fullmatch(witness.role)]
+    places = [witness.place for witness in witnesses if not isinstance(witness.role, CountingRole)]
     return list(dict.fromkeys(places))[:_MAX_PROOF]
 
 

@@ -1,0 +1,20 @@
+"""The roles of witnesses by which a report orders or selects them."""
+
+from enum import StrEnum
+
+
+class DurationRole(StrEnum):
+    """Where an event lies in a duration that a spec refuses."""
+
+    __repr__ = str.__repr__  # `Witness.role` is a plain string for users.
+
+    BEFORE_START = "before its start"
+    START = "starts it"
+    AFTER_START = "after its start"
+    END = "ends it"
+
+
+class CountingRole(str):
+    """The role of an event that a rule has only counted, or has left out of a count. It proves nothing by itself."""
+
+    __slots__ = ()
