@@ -97,8 +97,8 @@ class StepMatcher:
             differences += self._message_mismatches(constraint, step, kinds)
             yield from differences
         if constraint.involves and constraint.involves.isdisjoint(note.message[0] for note in step.notes):
-            kinds = " or ".join(sorted(constraint.involves))
-            yield Mismatch("the message", kinds, "neither sent nor handled", envelope=Envelope.KIND)
+            involved = " or ".join(sorted(constraint.involves))
+            yield Mismatch("the message", involved, "neither sent nor handled", envelope=Envelope.KIND)
         yield from self._argument_mismatches(constraint, step)
         yield from self.variable_mismatches(constraint.after, step.successor)
         for send in item.sends:

@@ -77,7 +77,7 @@ def hybrid_time_fault(trace: Trace) -> Fault | None:
     return None
 
 
-_Violation = tuple[str, int, int]  # its kind, and the indices of the effect and the cause
+_Violation = tuple[FindingKind, int, int]  # its kind, and the indices of the effect and the cause
 _RELATIONS = {
     FindingKind.RECEIPT_NOT_AFTER_ITS_SENDING: "its send",
     FindingKind.EFFECT_NOT_AFTER_ITS_CAUSE: "a cause of it",

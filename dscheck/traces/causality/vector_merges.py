@@ -194,7 +194,7 @@ class Merges:
         least = np.maximum(least_before, least_sent)
         most = least if self._is_whole else np.maximum(most_before, most_sent)
 
-        def faults(kind: str, wrong: Marks, expected: Numbers, others: Numbers) -> Iterator[VectorFault]:
+        def faults(kind: FindingKind, wrong: Marks, expected: Numbers, others: Numbers) -> Iterator[VectorFault]:
             if wrong.any():
                 at, column = divmod(int(wrong.argmax()), wrong.shape[1])
                 found, limit = int(mine[at, column]), int(expected[at, column])

@@ -42,7 +42,7 @@ _FIELDS_OF_CHECKS = (
 
 
 # The rejections that a slip in a declaration often causes, by check and kind.
-_HINTS = {
+_HINTS: dict[tuple[str, str], str] = {
     (
         single_leader.CHECK,
         FindingKind.OVERLAP_SEEN,
