@@ -5,6 +5,7 @@ import random
 from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta
 from itertools import count, islice
+from string import ascii_lowercase
 from typing import Any
 
 NODES = [f"n{number}" for number in range(1, 6)]
@@ -30,6 +31,28 @@ def jobs_with_fields(chance: random.Random) -> Iterator[Line]:
         node = chance.choice(NODES)
         job = {"id": f"r{chance.getrandbits(60):015x}", "key": f"k{chance.randrange(1000)}"}
         yield from ((node, "state changed", {"event": event, **job}) for event in ("asks", "done"))
+
+
+def jobs_among_words(chance: random.Random, others: int = 2) -> Iterator[Line]:
+    """Like `jobs`, with some messages of random words after each line, so that no two lines look alike."""
+    for line in jobs(chance):
+        yield line
+        for _ in range(others - 1):
+            words = (
+                "".join(chance.choices(ascii_lowercase, k=chance.randint(2, 9))) for _ in range(chance.randint(3, 9))
+            )
+            yield line[0], " ".join(words), {}
+
+
+def rare_jobs(chance: random.Random) -> Iterator[Line]:
+    """Like `jobs_among_words`, but 1% of the lines of the log are events."""
+    return jobs_among_words(chance, others=50)
+
+
+def critical_sections(chance: random.Random) -> Iterator[Line]:
+    """Like `mutex`, with events in the program's own words."""
+    for node, _, fields in mutex(chance):
+        yield node, "", {"event": "ENTER_CS" if fields["hold"] else "EXIT_CS", "resource": fields["lock"]}
 
 
 def mutex(chance: random.Random) -> Iterator[Line]:
@@ -67,6 +90,16 @@ def record(time: str, node: str, message: str, fields: dict[str, Any]) -> str:
     return json.dumps({"time": time, "level": "info", "node": node, "message": message, **fields})
 
 
+def plain(time: str, node: str, _: str, fields: dict[str, Any]) -> str:
+    """Return a record of a plain trace, which has no message."""
+    return json.dumps({"timestamp": time, "process": node, "event": "HEARTBEAT", **fields})
+
+
+def syslog(time: str, node: str, message: str, _: dict[str, Any]) -> str:
+    """Return a line of rsyslog, with the id of a process."""
+    return f"{time.replace('Z', '+00:00')} {node} shop[71{node[1:]}]: {message}"
+
+
 def docker(time: str, node: str, message: str, fields: dict[str, Any]) -> str:
     """Return a line of text in the envelope of Docker's json-file driver."""
     line = text(time, node, message, fields)
@@ -74,7 +107,7 @@ def docker(time: str, node: str, message: str, fields: dict[str, Any]) -> str:
 
 
 def lines_in_layout(story: Story, layout: Layout, size: int) -> Iterator[str]:
-    """Yield `size` lines, which must be a multiple of four so that the last round is complete."""
+    """Yield `size` lines, which must be a multiple of 200 so that the last round is complete."""
     chance = random.Random(1)
     time = START
     for event in islice(story(chance), size // 2):

@@ -254,22 +254,29 @@ RULES = Table(
 )
 
 
-def _in_layout(story: log_layouts.Story, layout: log_layouts.Layout, *rules: str) -> Workload:
-    log = {"run.log": partial(log_layouts.lines_in_layout, story, layout, 200_000)}
+def _in_layout(story: log_layouts.Story, layout: log_layouts.Layout, *rules: str, lines: int = 200_000) -> Workload:
+    log = {"run.log": partial(log_layouts.lines_in_layout, story, layout, lines)}
     if not rules:
         return Workload("verify run.log", log)
     return Workload("verify run.log --rules rules.dsc", log | {"rules.dsc": lambda: (f"{line}\n" for line in rules)})
 
 
+_DEADLINE = (*log_layouts.TEMPLATES, log_layouts.DEADLINE)
 LAYOUTS = Table(
     "200,000 lines in the layouts of common loggers",
     {
-        "text": _in_layout(log_layouts.jobs, log_layouts.text, *log_layouts.TEMPLATES, log_layouts.DEADLINE),
-        "logfmt": _in_layout(log_layouts.jobs, log_layouts.logfmt, *log_layouts.TEMPLATES, log_layouts.DEADLINE),
-        "docker": _in_layout(log_layouts.jobs, log_layouts.docker, *log_layouts.TEMPLATES, log_layouts.DEADLINE),
+        "text": _in_layout(log_layouts.jobs, log_layouts.text, *_DEADLINE),
+        "json": _in_layout(log_layouts.jobs, log_layouts.record, *_DEADLINE),
+        "logfmt": _in_layout(log_layouts.jobs, log_layouts.logfmt, *_DEADLINE),
+        "docker": _in_layout(log_layouts.jobs, log_layouts.docker, *_DEADLINE),
+        "syslog": _in_layout(log_layouts.jobs, log_layouts.syslog, *_DEADLINE),
         "fields": _in_layout(log_layouts.jobs_with_fields, log_layouts.record, log_layouts.DEADLINE),
         "mutex": _in_layout(log_layouts.mutex, log_layouts.text),
         "vectors": _in_layout(log_layouts.vectors, log_layouts.text),
+        "plain": _in_layout(log_layouts.critical_sections, log_layouts.plain),
+        "random-words": _in_layout(log_layouts.jobs_among_words, log_layouts.text, *_DEADLINE),
+        "rare-events": _in_layout(log_layouts.rare_jobs, log_layouts.text, *_DEADLINE),
+        "text-times-ten": _in_layout(log_layouts.jobs, log_layouts.text, *_DEADLINE, lines=2_000_000),
     },
     {"default": ""},
 )

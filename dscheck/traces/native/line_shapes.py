@@ -1,12 +1,29 @@
-"""The binding of `runtime/c/histories/line_shapes.h`, which groups lines that differ only in numbers and ids."""
+"""The bindings of `line_shapes.h`, `free_text.h` and `word_counts.h` in `runtime/c/histories`, which scan lines."""
 
 import ctypes
-from typing import NamedTuple
+from collections.abc import Iterable
+from enum import IntEnum
+from typing import Any, NamedTuple
 
 from dscheck.traces.events.arrays import Bytes, Numbers, np
 
 LEAST_MASK = 0xFD
 MASK_OF_ID = 0xFF
+MAX_SLOTS = 64
+FIRST_SLOT = 0x80
+KEEP_ALL = 0xFF
+MIN_COUNTED_WORD = 3
+
+
+class SlotKind(IntEnum):
+    """The first byte of a slot. The header defines each kind of free text."""
+
+    NUMBER = 0xF5
+    WORD = 0xF6
+    PROSE = 0xF7
+    PROSE_WITH_MARKS = 0xF8
+    PROSE_WITH_PORT = 0xF9
+    PROSE_WITH_TIME = 0xFA
 
 
 class NumberedShapes(NamedTuple):
@@ -23,17 +40,67 @@ class NumberedShapes(NamedTuple):
     starts: Numbers
 
 
-def number_shapes(library: ctypes.CDLL, text: bytes, lines: int) -> NumberedShapes:
-    """Find the shapes of a text in UTF-8 that has `lines` lines, each with a newline.
+def number_shapes(library: ctypes.CDLL, text: Bytes, lines: int) -> NumberedShapes:
+    """Find the shapes of a text that has `lines` lines, each with a newline.
 
     Raises:
         MemoryError: the system refused memory.
     """
-    found = NumberedShapes(
-        np.frombuffer(text, np.uint8).copy(), np.empty(lines, np.int64), np.empty(lines + 1, np.int64)
+    masked, shapes, starts = found = NumberedShapes(
+        text.copy(), np.empty(lines, np.int64), np.empty(lines + 1, np.int64)
     )
-    masked, shapes, starts = (ctypes.c_void_p(array.ctypes.data) for array in found)
-    library.number_shapes.restype = ctypes.c_int64
-    if library.number_shapes(masked, ctypes.c_uint64(len(text)), ctypes.c_uint64(lines), shapes, starts) < 0:
+    if _call(library.number_shapes, masked, len(text), lines, shapes, starts) < 0:
         raise MemoryError("no memory is left for reading the log")
     return found
+
+
+class FreeText:
+    """Cuts the free text out of some lines of a text.
+
+    Args:
+        starts: the offset of each line of the text, and that of the end.
+        lines: the indices of the lines to cut.
+        kept: for each of the `MAX_SLOTS` pieces of a line, how many of its first words are not cut.
+
+    Attributes:
+        cut: the lines, with slots.
+    """
+
+    def __init__(self, library: ctypes.CDLL, text: Bytes, starts: Numbers, lines: Numbers, kept: bytes) -> None:
+        self.library = library
+        self.text = text
+        self.starts = starts
+        self.kept = kept
+        capacity = 2 * int((starts[lines + 1] - starts[lines]).sum())
+        out = np.empty(capacity, np.uint8)
+        self._spans = np.empty(capacity, np.int64)
+        self._firsts = np.empty(len(starts), np.int64)
+        counts = np.frombuffer(kept, np.uint8)
+        size = _call(library.cut_free_text, text, starts, lines, len(lines), counts, out, self._spans, self._firsts)
+        self.cut = out[:size]
+
+    def filled(self, rows: Bytes, slots: list[int], lines: Numbers) -> bytes:
+        """Join the rows of a matrix, which has slots in some columns, with the free text of one line for each row."""
+        columns = np.array(slots, np.int64)
+        arguments = (rows, *rows.shape, columns, len(slots), self.text, self._spans, self._firsts[lines])
+        out = np.empty(_call(self.library.fill_slots, *arguments, 0), np.uint8)
+        _call(self.library.fill_slots, *arguments, out)
+        return out.tobytes()
+
+
+def count_words(library: ctypes.CDLL, text: Bytes, starts: Numbers, words: Iterable[str]) -> dict[str, Bytes]:
+    """Return how often each line of a text may have each word, up to 2. Case is ignored; a short word gets 2."""
+    lines = len(starts) - 1
+    found = dict.fromkeys(words, np.full(lines, 2, np.uint8))
+    counted = [word for word in found if len(word) >= MIN_COUNTED_WORD]
+    table = np.array([word.encode().lower() + b"\0" for word in counted], bytes)
+    counts = np.zeros((len(counted), lines), np.uint8)
+    _call(library.count_words, text, starts, lines, table, len(counted), table.itemsize, counts)
+    return found | dict(zip(counted, counts, strict=True))
+
+
+def _call(function: Any, *arguments: int | Bytes | Numbers) -> int:
+    """Call a function with integers of 64 bits and contiguous arrays."""
+    function.restype = ctypes.c_int64
+    values = (ctypes.c_uint64(one) if isinstance(one, int) else ctypes.c_void_p(one.ctypes.data) for one in arguments)
+    return int(function(*values))

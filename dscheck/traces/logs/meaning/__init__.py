@@ -16,10 +16,10 @@ For rules, templates replace steps 4 and 5, and `detection.writers` applies step
 `plans` repeats what steps 3 to 5 decided for it. `readers.text_log` replaces step 3 by a regular expression, which
 a named mapping in `mapping/systems` may supply.
 
-In a long log, most lines differ from an earlier one only in numbers and ids. `shape_plans` learns from the general
-reader where such lines have their parts, in any layout. `shaped_blocks` then gives rules their columns, and
-`readers.mapped.copied_events` gives the built-in checks theirs. For rules, `plain_lines` and `entry_blocks` read text
-and JSON whose words vary too.
+In a long log, most lines differ from an earlier one only in their data. `shape_plans` learns from the general reader
+where such lines have their parts, in any layout. `entry_blocks` then gives rules their columns, and
+`readers.mapped.copied_events` gives the built-in checks theirs. Rules look only for their templates, so they need no
+prefilter, and their shapes also ignore the words of a message. `slot_trials` keeps that safe.
 
 | A new logger's | goes in |
 |---|---|
@@ -34,5 +34,6 @@ and JSON whose words vary too.
 | object around its fields | `log_fields.lift_nested_fields` |
 | phrase for an event or for lost lines | `syntax.signals` |
 
-The prefilter and the plans follow from these. `thresholds` switches them off, to test them against the general reader.
+The prefilter and the plans follow from these, except that a new form within a message needs a text in `slot_trials`.
+`thresholds` switches them off, to test them against the general reader.
 """

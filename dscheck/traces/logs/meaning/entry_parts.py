@@ -4,10 +4,10 @@ from collections.abc import Hashable, Mapping
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.traces.events.arrays import Bytes
-from dscheck.traces.logs.meaning.entries import EntryReader, LogEntry
+from dscheck.traces.logs.meaning.entries import ORDER_KEYS, EntryReader, LogEntry
 from dscheck.traces.logs.meaning.node_logs import process_id
 from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, WRITER, Parts, ShapePlan
+from dscheck.traces.logs.syntax.fields import is_valid
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.collection_times import time_of_writing, written_time
@@ -16,13 +16,14 @@ from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     may_have_second_prefix,
     text_in_plain_envelope,
 )
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME, StackTraces, split_prefix
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME, StackTraces, leading_time, split_prefix
+from dscheck.traces.logs.syntax.shapes import Shape
 from dscheck.traces.logs.syntax.signals import may_report_loss
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
-_WRITTEN_TIME = "written time"  # the line's own timestamp, if a runtime has added another
+WRITTEN_TIME = "written time"  # the timestamp at the start of the text, by which a collector's is corrected
+_IS_COLLECTED = "is collected"  # whether a runtime has added a time
 _MARKS = ("\0", "\x1b", SYSLOG_ESCAPE)  # These change the text of a line.
-_TIME_OF_DAY = lazy_pattern(r"\d:\d\d:\d\d")
 _DURATION_OR_TIME = lazy_pattern(r"\d\d?:\d\d:[\d.]+")
 
 
@@ -56,21 +57,29 @@ class EntryParts:
             "level of preamble": entry.level(prefers_preamble=True),
             "time": entry.time,
             "time key": entry.time_key,
+            "order": _order_keys(entry.native),
+            "is prose": entry.is_prose,
             "process": process_id(entry.record),
-            _WRITTEN_TIME: written_time(text) if TIME in envelope else None,
+            WRITTEN_TIME: written_time(text),
+            _IS_COLLECTED: TIME in envelope,
         }
         for group, members in ((RECORD, entry.record), (FIELD, entry.fields()), (WRITER, dict(entry.writer))):
             parts.update(((group, key), member) for key, member in members.items())
         return entry, parts
 
 
-def corrected_times(plan: ShapePlan, name: Hashable, matrix: Bytes) -> list[Any]:
+def corrected_times(plan: ShapePlan, name: Hashable, shape: Shape) -> list[Any]:
     """Like `plan.copied`, for the time that the envelope has if there is one. Each line's own time corrects it."""
-    times = plan.copied(name, matrix)
-    if plan.parts.get(_WRITTEN_TIME) is None:
+    times = plan.copied(name, shape)
+    if not plan.parts.get(_IS_COLLECTED) or plan.parts[WRITTEN_TIME] is None:
         return times
-    pairs = zip(times, plan.copied(_WRITTEN_TIME, matrix), strict=True)
+    pairs = zip(times, plan.copied(WRITTEN_TIME, shape), strict=True)
     return [one if one == own and ":60" not in own else time_of_writing(one, own) for one, own in pairs]
+
+
+def _order_keys(native: Mapping[str, Any]) -> list[str]:
+    """Return the native fields that may order events. That depends on their values, as in `seq=4` and `seq=first`."""
+    return sorted(key for key in ORDER_KEYS.intersection(native) if is_valid(key, native[key]))
 
 
 def _stands_alone(line: str, text: str, envelope: Mapping[str, Any]) -> bool:
@@ -85,6 +94,6 @@ def _stands_alone(line: str, text: str, envelope: Mapping[str, Any]) -> bool:
 
 def _has_rival_times(entry: LogEntry) -> bool:
     """Return whether the choice between two times depends on their values."""
-    is_behind_syslog = "]: " in entry.text and len(_TIME_OF_DAY.findall(entry.text)) > 1
+    is_behind_syslog = any(map(leading_time, entry.text.split("]: ")[1:]))
     times = [str(entry.record[key]) for key in entry.layout.times]
     return is_behind_syslog or (len(times) > 1 and any(map(_DURATION_OR_TIME.fullmatch, times)))

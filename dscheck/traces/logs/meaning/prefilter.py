@@ -19,10 +19,9 @@ from dscheck.traces.logs.meaning.relevance import Relevance
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import SYSLOG_ESCAPE
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, StackTraces, split_prefix
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, split_prefix
 from dscheck.traces.logs.syntax.signals import START_UP, repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
-from dscheck.traces.logs.syntax.times.time_columns import lines_with_extreme_times
 from dscheck.traces.logs.syntax.word_queries import Word, WordIndex, any_of
 
 # The text of a line with one of these may have other words than its bytes: escapes, colours, tagged values, and the
@@ -106,11 +105,6 @@ class Prefilter:
         plain = np.flatnonzero(is_plain)[::-1].tolist()
         # The last plain line shows that a damaged one did not end the log, and the last date how long it has run.
         selected.update(plain[:1], islice((at for at in plain if resembles_time(lines[at])), 1))
-        if relevance.needs_ends:
-            selected.update(lines_with_extreme_times(lines, plain))
-        for at in list(selected) if relevance.whole_entries else ():
-            while at > 0 and at - 1 not in selected and _may_continue(lines[at]):
-                selected.add(at := at - 1)
         return sorted(selected)
 
     def _samples(self, data: bytes) -> Iterator[int]:
@@ -136,11 +130,6 @@ def _plain_lines(data: bytes, lines: list[str], relevance: Relevance) -> list[in
     conditions = [set(index.selected(query, others)).__contains__ for query in relevance.conditions]
     are_plain = map(relevance.is_plain, map(lines.__getitem__, others), *(map(one, others) for one in conditions))
     return list(compress(others, are_plain))
-
-
-def _may_continue(line: str) -> bool:
-    text = split_prefix(line)[1]
-    return not text or StackTraces().continues(text)
 
 
 def _with_hidden_words(data: bytes, lines: list[str], *, enters_strings: bool) -> Iterator[int]:

@@ -78,16 +78,12 @@ class Relevance(NamedTuple):
         is_plain: whether an unselected line can be counted as skipped. It is called with the line, and with one Boolean
             for each of `conditions`, which says whether that query selects the line.
         enters_strings: a path may lead into JSON in a string, which raises a doubt if it is cut off.
-        whole_entries: an indented line also needs those before it, back to the first line of its entry.
-        needs_ends: the lines with the first and the last time matter too.
     """
 
     always: Query
     is_plain: Callable[..., bool] = _is_whole_record
     conditions: tuple[Query, ...] = ()
     enters_strings: bool = False
-    whole_entries: bool = False
-    needs_ends: bool = False
 
 
 def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | None:
@@ -98,7 +94,7 @@ def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | Non
     if any(rule.name == "text" and rule.table for rule in mapping.parts):  # A translation may add any words.
         return None
     always = [
-        signal_query(),
+        _signal_query(),
         phrase_query(FORMAT_FAMILY),
         *(_rule_query(rule) for rule in mapping.rules if _makes_events(rule)),
         *(_default_queries(has_spec=has_spec) if mapping.is_partial else ()),
@@ -122,7 +118,7 @@ def relevance_of_matches(
 
     A line is irrelevant if it matches and `keep` drops it, or if it does not match and unmatched lines are skipped.
     """
-    always = [signal_query()]
+    always = [_signal_query()]
     if mapping.detect is not None:  # A line with a role that the mapping does not keep raises a doubt.
         roles = (_group_query(rule, expression) for rule in mapping.rules if rule.name == "role")
         always += [pattern_query(ROLE_FIELD), *roles]
@@ -146,7 +142,7 @@ def _is_dropped(expression: re.Pattern[str], mapping: FieldMapping, line: str, m
     return expression.fullmatch(line if mapping.detect is None else text) is not None
 
 
-def signal_query() -> Query:
+def _signal_query() -> Query:
     """Return the query for the lines that may have a signal, or start a stack trace."""
     return any_of((*map(pattern_query, SIGNALS), phrase_query(TRACEBACK_START)))
 

@@ -3,16 +3,20 @@
 A plan knows no layout. It is learned by experiment: the general reader parses one line, and then that line with other
 digits in one of its values. The parts of the entry that change in the same way are copies of that value. If anything
 else changes, the digits decide the reading, so the value is *pinned*: each of its texts makes a shape of its own.
+
+Free text is tried likewise, with the texts of `slot_trials`. In `10:00:01 <prose>`, the trial `error word` changes the
+level. So the first word of that slot joins the shape, and the experiment is repeated with the rest.
 """
 
 import json
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Mapping
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.traces.events.arrays import Bytes, np
+from dscheck.traces.events.arrays import np
 from dscheck.traces.logs.meaning.entries import LogEntry
+from dscheck.traces.logs.meaning.slot_trials import SLOT, Texts, filled, markers, position_of, trials
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.json_text import object_or_none
@@ -41,26 +45,35 @@ Parse = Callable[[bytes], tuple[LogEntry, Parts] | None]
 
 
 class _Copy(NamedTuple):
-    """A part of an entry that has values: its text in one line, and the column of the line for some of its bytes."""
+    """A part of an entry that varies: its text in one line, and the column of the line for some of its bytes."""
 
     text: bytes
     positions: list[int]
     columns: list[int]
 
 
+class _Narrowing(NamedTuple):
+    """What the lines of a shape must also agree in to have a plan: some columns, or the first words of some slots."""
+
+    columns: Sequence[int] = ()
+    slots: Sequence[int] = ()
+
+
 class ShapePlan:
     """How to obtain the parts of the entries of one shape.
 
     Attributes:
-        entry: that of one line.
+        entry: that of one line, with markers for its free text.
         parts: its parts.
-        is_new: no earlier block has used the plan.
+        has_envelope: the lines have more than the text of their entries, such as the name of a container.
+        shown_to: those who have seen one of the lines through the general reader. The plan's user maintains it.
     """
 
-    def __init__(self, entry: LogEntry, parts: Parts, copies: Mapping[Hashable, _Copy]) -> None:
+    def __init__(self, entry: LogEntry, parts: Parts, copies: Mapping[Hashable, _Copy], line: bytes) -> None:
         self.entry = entry
         self.parts = parts
-        self.is_new = True
+        self.has_envelope = line.decode() != entry.text
+        self.shown_to: set[Hashable] = set()
         self._copies = copies
 
     def keys(self, group: str) -> list[str]:
@@ -71,16 +84,18 @@ class ShapePlan:
         """Return the columns from which a part is copied."""
         return self._copies[name].columns if name in self._copies else []
 
-    def copied(self, name: Hashable, matrix: Bytes) -> list[Any]:
-        """Return a part of each line in a matrix, as it is written. A part that the lines lack is None."""
+    def copied(self, name: Hashable, shape: Shape) -> list[Any]:
+        """Return a part of each line of a shape, as it is written. A part that the lines lack is None."""
         if name not in self._copies:
-            return [self.parts.get(name)] * len(matrix)
+            return [self.parts.get(name)] * len(shape.indices)
         text, positions, columns = self._copies[name]
         is_text = isinstance(self.parts[name], str)
-        rows = np.empty((len(matrix), len(text) + 1), np.uint8)
+        rows = np.empty((len(shape.indices), len(text) + 1), np.uint8)
         rows[:] = np.frombuffer(text + (b"\0" if is_text else b","), np.uint8)
-        rows[:, positions] = matrix[:, columns]
-        joined = rows.tobytes()[:-1].decode(errors="surrogatepass")
+        rows[:, positions] = shape.matrix[:, columns]
+        slots = [slot.start() for slot in SLOT.finditer(text)]
+        data = shape.free_text.filled(rows, slots, shape.indices) if shape.free_text and slots else rows.tobytes()
+        joined = data[:-1].decode(errors="surrogatepass")
         if is_text:
             return list(joined.split("\0"))
         decoded = object_or_none(f'{{"all":[{joined}]}}')
@@ -103,62 +118,88 @@ class ShapePlans:
         self.min_lines = min(self._repetitions + 1, _MIN_LINES)
         self._parse = parse
         self._counts: Counter[bytes] = Counter()
-        self._known: dict[bytes, ShapePlan | list[int] | None] = {}  # a plan, the columns to pin, or neither
+        self._known: dict[bytes, ShapePlan | _Narrowing | None] = {}  # None if the lines must be read one by one
 
     def of(self, block: LineBlock) -> list[tuple[Shape, ShapePlan]]:
-        """Return the shapes of a block that have a plan."""
-        return [pair for shape in shapes_in(block, self.min_lines) for pair in self.planned(shape)]
+        """Return the shapes of a block that have a plan, with slots for their free text."""
+        shapes = shapes_in(block, self.min_lines, cuts_free_text=True)
+        return [pair for shape in shapes for pair in self.planned(shape)]
 
     def planned(self, shape: Shape) -> Iterator[tuple[Shape, ShapePlan]]:
         """Yield a shape with its plan, or the narrower shapes that have one. Learn those that are frequent by now."""
-        if shape.masked in self._known:
-            known = self._known[shape.masked]
-            if isinstance(known, ShapePlan):
-                known.is_new = False
-        else:
+        if shape.masked not in self._known:
             for table in (self._counts, self._known):
                 if len(table) >= MAX_SHAPES:
                     table.clear()
             self._counts[shape.masked] += len(shape.indices)
             if self._counts[shape.masked] <= self._repetitions:
                 return
-            known = self._known[shape.masked] = self._learned(shape)
+            self._known[shape.masked] = _Experiment(self._parse, shape).result()
+        known = self._known[shape.masked]
         if isinstance(known, ShapePlan):
             yield shape, known
         elif known:
-            for narrower in shape.pinned(known, self.min_lines):
+            narrow = shape.with_next_words if known.slots else shape.pinned
+            for narrower in narrow(known.slots or known.columns, self.min_lines):
                 yield from self.planned(narrower)
 
-    def _learned(self, shape: Shape) -> ShapePlan | list[int] | None:
-        """Return the plan of a shape, or the columns to pin first, or None if its lines must be read one by one."""
-        line = shape.matrix[0].tobytes()
-        values = shape.values()
-        if pinned := [column for value in values if _may_decide_reading(line, value) for column in value]:
-            return pinned
-        if (found := self._parse(line)) is None:
-            return None
-        entry, parts = found
-        spelled = {name: _spelled(part, line) for name, part in parts.items()}
-        copies: dict[Hashable, _Copy] = {}
-        for value in values:
-            if not self._add_copies(line, value, spelled, copies):
-                pinned += value
-        if pinned:
-            return pinned
-        plan = ShapePlan(entry, parts, copies)
-        has_separator = any(b"\0" in copy.text for copy in copies.values())
-        return plan if not has_separator and self._predicts(plan, _changed(line, values, _TO_ONES)) else None
 
-    def _add_copies(
-        self, line: bytes, value: range, spelled: Mapping[Hashable, bytes], copies: dict[Hashable, _Copy]
-    ) -> bool:
+class _Experiment:
+    """Finds the plan of a shape, by parsing variations of its first line."""
+
+    def __init__(self, parse: Parse, shape: Shape) -> None:
+        self._parse = parse
+        self._line: bytes = shape.matrix[0].tobytes()
+        self._values = shape.values()
+        self._markers = markers(self._line)
+        self._parts: Parts = {}
+        self._spelled: dict[Hashable, bytes] = {}  # the parts of the first line, with slots
+        self._copies: dict[Hashable, _Copy] = {}
+
+    def result(self) -> ShapePlan | _Narrowing | None:
+        """Return the plan, or what to narrow first, or None if the lines must be read one by one."""
+        line = self._line
+        if pinned := [column for value in self._values if _may_decide_reading(line, value) for column in value]:
+            return _Narrowing(columns=pinned)
+        if (found := self._parse(filled(line, self._markers))) is None:
+            return _Narrowing(slots=list(map(position_of, self._markers))) if self._markers else None
+        entry, self._parts = found
+        self._spelled = self._with_slots(self._parts, line)
+        if slots := self._deciding_slots([name for _, name in entry.writer]):
+            return _Narrowing(slots=list(map(position_of, slots)))
+        self._copies = {name: _Copy(text, [], []) for name, text in self._spelled.items() if SLOT.search(text)}
+        if pinned := [column for value in self._values if not self._add_copies(value) for column in value]:
+            return _Narrowing(columns=pinned)
+        has_separator = any(b"\0" in copy.text for copy in self._copies.values())
+        if has_separator or not self._predicts(_changed(line, self._values, _TO_ONES), self._markers):
+            return None
+        return ShapePlan(entry, self._parts, self._copies, filled(line, self._markers))
+
+    def _with_slots(self, parts: Parts, line: bytes) -> dict[Hashable, bytes]:
+        """Spell the parts of a line that was parsed with the markers, and replace those by their slots."""
+        parsed = filled(line, self._markers)
+        spelled = {name: _spelled(part, parsed) for name, part in parts.items()}
+        for slot, marker in self._markers.items():
+            spelled = {name: text.replace(marker, slot) for name, text in spelled.items()}
+        return spelled
+
+    def _deciding_slots(self, writer_names: list[str]) -> list[bytes]:
+        """Return some slots whose text is not merely copied, or nothing if all are free."""
+        for texts in trials(self._markers, writer_names):
+            if not self._predicts(self._line, texts):
+                alone = {slot: {**self._markers, slot: text} for slot, text in texts.items()}
+                return [slot for slot in texts if not self._predicts(self._line, alone[slot])] or list(texts)
+        return []
+
+    def _add_copies(self, value: range) -> bool:
         """Find the parts that copy a value. Return False if it has any other effect."""
+        line = self._line
         changed = _changed(line, [value], _TO_NINES)
-        found = self._parse(changed)
-        if found is None or list(found[1]) != list(spelled):
+        found = self._parse(filled(changed, self._markers))
+        if found is None or list(found[1]) != list(self._spelled):
             return False
-        for name, before in spelled.items():
-            after = _spelled(found[1][name], changed)
+        for name, after in self._with_slots(found[1], changed).items():
+            before = self._spelled[name]
             if after == before:
                 continue
             if len(after) != len(before):
@@ -167,16 +208,26 @@ class ShapePlans:
             columns = list(value) * (len(positions) // len(value))
             if [(before[at], after[at]) for at in positions] != [(line[at], changed[at]) for at in columns]:
                 return False
-            copy = copies.setdefault(name, _Copy(before, [], []))
+            copy = self._copies.setdefault(name, _Copy(before, [], []))
             copy.positions.extend(positions)
             copy.columns.extend(columns)
         return True
 
-    def _predicts(self, plan: ShapePlan, line: bytes) -> bool:
-        """Return whether a plan and the general reader agree on a further line."""
-        found = self._parse(line)
-        matrix = np.frombuffer(line, np.uint8)[None]
-        return found is not None and repr(found[1]) == repr({name: plan.copied(name, matrix)[0] for name in plan.parts})
+    def _predicts(self, line: bytes, texts: Texts) -> bool:
+        """Return whether the general reader finds the copies that are known so far, in a line with other data."""
+        parsed = filled(line, texts)
+        found = self._parse(parsed)
+        if found is None or list(found[1]) != list(self._spelled):
+            return False
+        for name, part in found[1].items():
+            expected = bytearray(self._spelled[name])
+            if copy := self._copies.get(name):
+                for position, column in zip(copy.positions, copy.columns, strict=True):
+                    expected[position] = line[column]
+            has_other_type = isinstance(part, str) != isinstance(self._parts[name], str)
+            if has_other_type or _spelled(part, parsed) != filled(bytes(expected), texts):
+                return False
+        return True
 
 
 def _may_decide_reading(line: bytes, value: range) -> bool:
@@ -204,4 +255,4 @@ def _spelled(part: Any, line: bytes) -> bytes:
     if isinstance(part, float):
         written = (number for number in _FLOAT.findall(line.decode()) if float(number) == part)
         return str(next(written, json.dumps(part))).encode()
-    return json.dumps(part, default=repr).encode()
+    return json.dumps(part, default=repr, ensure_ascii=False).encode(errors="surrogatepass")

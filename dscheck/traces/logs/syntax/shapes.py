@@ -2,17 +2,33 @@
 
 Lines have one shape if they differ only in their *values*, which are decimal numbers, hexadecimal ids and UUIDs, and
 if those have equal lengths. Such lines form a matrix of bytes, in which each value has its own columns.
+
+A reader that looks for no words can first have the *free text* cut out: the prose of a message, and the words and
+numbers after keys. Each piece leaves a *slot* of fixed width, so all these lines have one shape:
+
+    10:00:01 INFO [n1] job 7 is done user=bob
+    10:00:02 INFO [n2] lease of the leader has expired user=alice
 """
 
-from collections.abc import Iterator, Sequence
+import ctypes
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from dscheck.traces.events.arrays import Bytes, Numbers, grouped_order, np
+from dscheck.traces.events.arrays import Bytes, Marks, Numbers, grouped_order, np
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.native.library import native_library
-from dscheck.traces.native.line_shapes import LEAST_MASK, MASK_OF_ID, number_shapes
+from dscheck.traces.native.line_shapes import (
+    KEEP_ALL,
+    LEAST_MASK,
+    MASK_OF_ID,
+    MAX_SLOTS,
+    FreeText,
+    count_words,
+    number_shapes,
+)
 
 _MAX_LINE = 2000  # bytes; some expressions of the tokenizer give up after that many
+_MAX_KEPT_WORDS = 3  # If the next word matters too, no part of the prose is free.
 
 
 class Shape(NamedTuple):
@@ -22,11 +38,13 @@ class Shape(NamedTuple):
         masked: the bytes that they share, with a mask for each of the others.
         indices: their positions in the block, in order.
         matrix: a row of bytes for each line.
+        free_text: what was cut out of them, if anything.
     """
 
     masked: bytes
     indices: Numbers
     matrix: Bytes
+    free_text: FreeText | None
 
     @property
     def has_ids(self) -> bool:
@@ -48,6 +66,10 @@ class Shape(NamedTuple):
         """Return those of some columns in which the lines may differ."""
         return [column for column in columns if self.masked[column] >= LEAST_MASK]
 
+    def only(self, rows: Numbers | Marks) -> "Shape":
+        """Return the shape with some of its lines."""
+        return Shape(self.masked, self.indices[rows], self.matrix[rows], self.free_text)
+
     def pinned(self, columns: Sequence[int], min_lines: int) -> Iterator["Shape"]:
         """Yield the narrower shapes whose lines also agree in some columns, if they have at least `min_lines`."""
         if not columns:
@@ -57,21 +79,53 @@ class Shape(NamedTuple):
         for rows in _groups(np.unique(texts, return_inverse=True)[1], min_lines):
             masked = np.frombuffer(self.masked, np.uint8).copy()
             masked[columns] = self.matrix[rows[0], columns]
-            yield Shape(masked.tobytes(), self.indices[rows], self.matrix[rows])
+            yield self.only(rows)._replace(masked=masked.tobytes())
+
+    def with_next_words(self, slots: Collection[int], min_lines: int) -> Iterator["Shape"]:
+        """Like `pinned`, for lines that also agree in the first word of some slots, given by their positions."""
+        before = self.free_text
+        assert before is not None  # It has made the slots.
+        kept = bytearray(before.kept)
+        for slot in slots:
+            kept[slot] = kept[slot] + 1 if kept[slot] < _MAX_KEPT_WORDS else KEEP_ALL
+        free_text = FreeText(before.library, before.text, before.starts, self.indices, bytes(kept))
+        return _shapes(before.library, free_text.cut, self.indices, free_text, min_lines)
 
 
-def shapes_in(block: LineBlock, min_lines: int) -> Iterator[Shape]:
+def shapes_in(block: LineBlock, min_lines: int, *, cuts_free_text: bool = False) -> Iterator[Shape]:
     """Yield the shapes that at least `min_lines` lines have. Without the C runtime, yield none."""
     library = native_library()
     if library is None or not block.line_count:
         return
-    masked, shapes, starts = number_shapes(library, block.data, block.line_count)
-    for indices in _groups(shapes, min_lines):
-        start, end = starts[indices[0] : indices[0] + 2].tolist()
+    text = np.frombuffer(block.data, np.uint8)
+    indices = np.arange(block.line_count)
+    free_text = FreeText(library, text, _line_starts(text), indices, bytes(MAX_SLOTS)) if cuts_free_text else None
+    yield from _shapes(library, free_text.cut if free_text else text, indices, free_text, min_lines)
+
+
+def word_counts(data: bytes, words: Iterable[str], line_end: str = "\n") -> dict[str, Bytes]:
+    """Return an upper bound, of at most 2, on how often each line has each word. It needs the C runtime."""
+    library = native_library()
+    assert library is not None  # Only lines with a shape are searched.
+    text = np.frombuffer(data, np.uint8)
+    return count_words(library, text, _line_starts(text, line_end), words)
+
+
+def _line_starts(text: Bytes, line_end: str = "\n") -> Numbers:
+    """Return the offset of each line, and that of the end."""
+    return np.append(0, np.flatnonzero(text == ord(line_end)) + 1)
+
+
+def _shapes(
+    library: ctypes.CDLL, text: Bytes, indices: Numbers, free_text: FreeText | None, min_lines: int
+) -> Iterator[Shape]:
+    masked, shapes, starts = number_shapes(library, text, len(indices))
+    for rows in _groups(shapes, min_lines):
+        start, end = starts[rows[0] : rows[0] + 2].tolist()
         width = end - start - 1
         if 0 < width <= _MAX_LINE:
-            at_every_offset = np.ndarray((len(block.data) - width, width), np.uint8, block.data, strides=(1, 1))
-            yield Shape(masked[start : end - 1].tobytes(), indices, at_every_offset[starts[indices]])
+            at_every_offset = np.ndarray((len(text) - width, width), np.uint8, text.data, strides=(1, 1))
+            yield Shape(masked[start : end - 1].tobytes(), indices[rows], at_every_offset[starts[rows]], free_text)
 
 
 def _groups(codes: Numbers, min_size: int) -> Iterator[Numbers]:

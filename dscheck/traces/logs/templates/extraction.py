@@ -6,32 +6,26 @@ The start of a file is read one entry at a time. For speed, the rest is read in 
 that needs more care, such as one that matches two templates, is marked *irregular* and is read as an entry too.
 """
 
-import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from itertools import filterfalse, islice, repeat
+from itertools import islice, repeat
 from typing import TYPE_CHECKING, Any
 
 from dscheck.language.rules.matches import MATCH, declared_captures
 from dscheck.language.rules.templates import Template, template_of
 from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, RuleFile
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
+from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.logs.meaning.detection.node_keys import NODE_KEYS
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, Writer
-from dscheck.traces.logs.meaning.entries import Layout, LogEntry, Selection
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records, sample_lines
+from dscheck.traces.logs.meaning.entries import LogEntry, Selection, all_lines
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, Planned
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
-from dscheck.traces.logs.meaning.envelope_blocks import GoBlock
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.node_logs import NodeLogs
-from dscheck.traces.logs.meaning.plain_lines import Heads
-from dscheck.traces.logs.meaning.prefilter import Prefilter
-from dscheck.traces.logs.meaning.prefixed_blocks import needs_stripping, read_behind_prefixes
-from dscheck.traces.logs.meaning.relevance import Relevance, signal_query
-from dscheck.traces.logs.meaning.shape_plans import ShapePlans
-from dscheck.traces.logs.meaning.shaped_blocks import ShapedBlock
+from dscheck.traces.logs.meaning.shape_plans import ShapePlan, ShapePlans
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.syntax.fields import is_valid
@@ -42,10 +36,8 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TEXT
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
 from dscheck.traces.logs.syntax.signals import repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
-from dscheck.traces.logs.syntax.word_queries import Word, all_of, any_of
 from dscheck.traces.logs.syntax.writer_labels import normalized
 from dscheck.traces.logs.templates.declared_blocks import (
-    FieldNames,
     declared_matches,
     declared_times,
     outermost_lines,
@@ -55,8 +47,8 @@ from dscheck.traces.logs.templates.declared_blocks import (
 )
 from dscheck.traces.logs.templates.event_table import EventTable
 from dscheck.traces.logs.templates.field_paths import at_path
+from dscheck.traces.logs.templates.go_blocks import GoBlock
 from dscheck.traces.logs.templates.matching import Matches, TemplateMatcher
-from dscheck.traces.logs.templates.message_keys import MessageKeys
 from dscheck.traces.logs.templates.needs import ENTRY, OTHER_LINE, PARTS_OF_LINE, REPEAT, Needs
 from dscheck.traces.logs.templates.open_entries import OpenEntries, mark_continuations
 from dscheck.traces.logs.templates.printed_lines import PrintedLines
@@ -73,8 +65,6 @@ _MESSAGE_KINDS = ("send", "recv")
 _KEYS_OF_NAMES = ("action", "event")
 _MAX_WHOLE_RECORDS = 2000  # events that keep all their fields for diagrams, beside one for each set of keys
 _RECORDS_IN_BLOCK = 5000  # of an export
-_FEW_EVENTS = 0.1  # of the lines of a block
-_NEARLY_ALL = 0.98  # of the lines of a block
 _MAX_REPEATS = 1_000_000  # entries that syslog's summaries may add to a file
 
 
@@ -138,29 +128,18 @@ class Extraction:
         self._shapes: set[tuple[str | None, ...]] = set()
         # A rule such as `forall e in charged` then ranges over the records with that `action`.
         self._needs_native_events = not rules.templates and not (self.needs.only_lines and self.needs.all_lines)
-        wanted = self.needs.fields | {"pid"} if rules.has_fields else self.needs.fields
-        self._keys_of_lines = MessageKeys(wanted if rules.templates else wanted.union(_KEYS_OF_NAMES))
-        self._keys_of_events = {
-            template: MessageKeys(wanted.union(template.logged_holes).difference(template.exact.groupindex))
-            for template in rules.templates
-        }
         self._no_captures = (
             declared_captures(template_of(OTHER_LINE, OTHER_LINE, 0), {}, {}) if rules.has_fields else {}
         )
         self._plans = ShapePlans(EntryParts())
-        self._had_regular_shapes = False  # in the previous block
-        self._heads = Heads()
-        self._heads_in_envelopes = Heads(needs_dates=False)
-        self._layouts: dict[tuple[str, ...], Layout | None] = {}
         self._label_sets: dict[Template | None, set[tuple[str, ...]]] = {}
-        self._field_names = FieldNames(rules)
         self._last_line = 0
         self._repeats_left = _MAX_REPEATS
 
     # --- One entry at a time ---
 
     def read_lines(self, select: Selection | None = None) -> None:
-        """Read a log. Unless `select` chooses the lines, the irrelevant ones of a long log are only counted."""
+        """Read a log. `select` chooses the lines that a second reading needs."""
         needs = self.needs
         skipped = self.skipped
         matcher = self._matcher
@@ -242,7 +221,7 @@ class Extraction:
         if not events:
             self.skipped.add(entry.line)
             if self.needs.ends:
-                self.table.add_times([entry.line], [entry.time], entry.time_key, is_in_order=True)
+                self.table.add_times(np.array([entry.line]), [entry.time], entry.time_key, is_in_order=True)
             return names
         self.event_count += 1
         self.prose_count += not self._templates and entry.is_prose
@@ -350,7 +329,6 @@ class Extraction:
 
     def _selected(self, blocks: Iterable[LineBlock], wanted: Selection | None) -> Iterator[tuple[int, str]]:
         """Yield the lines that must be read one by one. Add the events of the others, and count the rest."""
-        select = wanted or Prefilter(self._relevance, self.skipped, self._needs_next_line).lines
         for whole in blocks:
             first, block = whole.split(max(THRESHOLDS.get().lines - whole.first_line + 1, 0))
             yield from first.lines()
@@ -361,15 +339,12 @@ class Extraction:
                 printed = [number - block.first_line for number, _ in wanted([block])] if wanted else []
                 yield from self._read_block(columns, printed)
             else:
-                yield from select([block])
+                yield from (wanted or all_lines)([block])
             self.table.flush()
-
-    def _needs_next_line(self) -> bool:
-        return self.reader.needs_next_line() or bool(self._open_entries)
 
     def _selected_records(self, export: "Export") -> Iterator["Record"]:
         """Like `_selected`, for the records of an export."""
-        from dscheck.traces.logs.readers.export_blocks import ExportBlock, payloads_of
+        from dscheck.traces.logs.readers.export_blocks import ExportBlock, payloads_of, suits_export
 
         records = export.records()
         if self._needs_entries() or self._needs_native_events:  # Labels make every record a native event.
@@ -381,11 +356,12 @@ class Extraction:
             numbers = [record.line for record in batch]
             self.printed.listed.extend(numbers)
             self.table.flush()
-            payloads = self._payload_columns(payloads_of(batch), is_dated=True)
-            if payloads is None:
+            payloads = payloads_of(batch)
+            planned = self._planned(payloads, suits_export)
+            if not planned:
                 yield from batch
                 continue
-            block = ExportBlock(export, batch, payloads, self.skipped)
+            block = ExportBlock(payloads, planned, export, batch, prefers_preamble=self.needs.names_level)
             self._watch_labels(block)
             printed = range(len(batch)) if self._has_fields else ()  # An export is not read a second time.
             yield from (batch[at] for at, _ in self._read_block(block, printed))
@@ -413,22 +389,17 @@ class Extraction:
         if self._needs_entries():
             return None
         go = self.reader.go
-        if go.times:
-            payloads = self._payload_columns(block, is_dated=any(go.times))
-            return payloads and GoBlock(payloads, go, self.skipped)
-        # Text and JSON have readers that do not depend on their words, but only plans give the fields of every line.
-        tries_layout_first = not (self._had_regular_shapes or self._needs_native_events)
-        if tries_layout_first and (columns := self._by_layout(block)):
-            return columns
-        if not self._reads_all() and self._has_few_events(block):  # The prefilter skips the other lines unparsed.
-            self._had_regular_shapes = False
+        planned = self._planned(block, lambda plan: not (go.times and plan.has_envelope))
+        if not planned:
             return None
-        planned = [(shape, plan) for shape, plan in self._plans.of(block) if self._suits_columns(plan.entry)]
-        share = sum(len(shape.indices) for shape, _ in planned) / block.line_count
-        self._had_regular_shapes = share >= _NEARLY_ALL
-        if not (self._had_regular_shapes or tries_layout_first) and (columns := self._by_layout(block)):
-            return columns
-        return ShapedBlock(block, planned, prefers_preamble=self.needs.names_level) if 2 * share > 1 else None
+        if go.times:
+            return GoBlock(block, planned, go, prefers_preamble=self.needs.names_level)
+        return EntryBlock(block, planned, prefers_preamble=self.needs.names_level)
+
+    def _planned(self, block: LineBlock, suits_envelope: Callable[[ShapePlan], bool]) -> Planned:
+        """Return the shapes of a block that can be read as columns."""
+        found = self._plans.of(block)
+        return [(shape, plan) for shape, plan in found if self._suits_columns(plan.entry) and suits_envelope(plan)]
 
     def _suits_columns(self, entry: LogEntry) -> bool:
         """Return whether the columns of a block have all that `add` would use of an entry."""
@@ -441,36 +412,7 @@ class Extraction:
         is_logfmt = TEXT in entry.record and text is not entry.text
         may_span_pairs = is_logfmt and any("=" in template.text for template in self._templates)
         has_raw_escapes = TEXT not in entry.record and text is entry.text and "\\" in text
-        may_continue_phrase = self._matcher.phrases.templates and entry.is_prose and entry.heading[1] is None
-        return not (other_texts or may_span_pairs or has_raw_escapes or may_continue_phrase)
-
-    def _by_layout(self, block: LineBlock) -> EntryBlock | None:
-        """Read a block of text or of JSON with messages, or return None if it has another layout."""
-        if not needs_stripping(block):
-            return self._payload_columns(block, is_dated=False)
-        if not self._reads_all() and self._has_few_events(block):  # The prefilter skips the other lines unstripped.
-            return None
-        return read_behind_prefixes(block, self._payload_columns, self.skipped)
-
-    def _has_few_events(self, block: LineBlock) -> bool:
-        lines = sample_lines(block)
-        return sum(bool(self._matcher.candidates(line)) for line in lines) < _FEW_EVENTS * len(lines)
-
-    def _payload_columns(self, block: LineBlock, *, is_dated: bool) -> EntryBlock | None:
-        """Read JSON or text. If an envelope `is_dated`, its line needs no timestamp."""
-        if not self._needs_native_events and has_ordinary_records(block):
-            return RecordBlock(block, self._layouts)
-        heads = self._heads_in_envelopes if is_dated else self._heads
-        return heads.read(block)
-
-    def _relevance(self) -> Relevance | None:
-        """Return the lines that may match a template, order events, end the log or raise a doubt."""
-        if self._reads_all():
-            return None
-        # A word of a template may be a part of one in the line, as in `v{number}`.
-        words = (re.findall("[a-z]+", " ".join(template.words).lower()) for template in self._templates)
-        query = any_of((*(all_of(map(Word, own)) for own in words), signal_query()))
-        return Relevance(query, whole_entries=True, needs_ends=self.needs.ends)
+        return not (other_texts or may_span_pairs or has_raw_escapes)
 
     def _read_block(self, block: EntryBlock, printed: Sequence[int] = ()) -> Iterator[tuple[int, str]]:
         """Yield the irregular lines of a block, and add the others to the table.
@@ -479,58 +421,43 @@ class Extraction:
             printed: the indices of the lines to keep in `self.printed` even if they are not events.
         """
         needs = self.needs
-        self._examine_fields(block, printed)
-        found = self._matcher.in_block(block, self._keys_of_events)
-        matched = {at for matches in found for at in matches.indices}
-        others = list(filterfalse(matched.__contains__, range(len(block.texts))))
+        found = self._matcher.in_block(block)
+        is_matched = np.zeros(len(block.texts), bool)
+        for matches in found:
+            is_matched[matches.indices] = True
+        others = np.flatnonzero(~is_matched)
+        block.show_examples(others, None)
         if self._has_fields:
             for matches in found:
                 block.irregular.update(special_events(block, matches, self._reported_actions))
-                self._field_names.examine(block, matches.indices, matches.template)
-            if needs.all_lines:
-                self._field_names.examine(block, others, None)
             block.irregular.update(start_up_lines(block))
             block.irregular.update(outermost_lines(block, block.regular(others)))
         if self._matcher.phrases.templates:
-            mark_continuations(block, matched)
+            mark_continuations(block, np.flatnonzero(is_matched))
         yield from block.irregular_lines(self.reader.needs_next_line)
         for matches in found:
-            regular = matches.without(block.irregular)
+            regular = matches.regular_in(block)
             self._add_columns(block, regular.indices, regular)
         rest = block.regular(others)
         unread = rest
         if needs.all_lines:
             self._add_columns(block, rest, None)
-            unread = []
-        elif self._needs_native_events and block.has_all_fields:
+            unread = rest[:0]
+        elif self._needs_native_events:
             events = block.with_fields(rest)
             self._add_columns(block, events, None)
-            unread = list(filterfalse(set(events).__contains__, rest))
-        if unread:
+            unread = np.setdiff1d(rest, events, assume_unique=True)
+        if len(unread):
             numbers = block.numbers(unread)
-            self.skipped.add(min(numbers), len(unread))
+            self.skipped.add(int(numbers.min()), len(unread))
             if needs.ends:
-                self.table.add_times(numbers, block.times(unread), block.time_key(unread[0]), is_in_order=False)
+                self.table.add_times(numbers, block.times(unread), block.time_key(unread.item(0)), is_in_order=False)
         if printed:
-            self.printed.add_other_lines(block, sorted(set(rest).intersection(printed)))
+            self.printed.add_other_lines(block, np.intersect1d(rest, printed))
 
-    def _examine_fields(self, block: EntryBlock, printed: Sequence[int]) -> None:
-        """Find the lines whose fields matter even if they match no template."""
-        if block.has_all_fields:
-            return
-        texts = block.texts
-        if self._needs_native_events:
-            block.irregular.update(at for at, text in enumerate(texts) if "=" in text or "{" in text)
-        elif self._reads_all():
-            self._keys_of_lines.examine(block, range(len(texts)))
-        else:
-            self._keys_of_lines.examine(block, printed)
-            if self.needs.order:
-                block.irregular.update(at for at, text in enumerate(texts) if "kind" in text and _may_order(text))
-
-    def _add_columns(self, block: EntryBlock, indices: list[int], matches: Matches | None) -> None:
+    def _add_columns(self, block: EntryBlock, indices: Numbers, matches: Matches | None) -> None:
         """Add the lines of a block that match one template, or none."""
-        if not indices:
+        if not len(indices):
             return
         wanted = self.needs.fields
         captured = set(matches.template.exact.groupindex) if matches else set()
@@ -559,7 +486,7 @@ class Extraction:
             names = _logged_names(block, indices)
         if matches and "node" in captured:
             writers = [(*writer, (GIVEN, node)) for writer, node in zip(writers, matches.values("node"), strict=True)]
-        time_key = GIVEN if times else block.time_key(indices[0])
+        time_key = GIVEN if times else block.time_key(indices.item(0))
         self.time_keys[time_key] = None
         self.table.extend(
             block.numbers(indices), names, writers, times or block.times(indices), time_key, columns, records
@@ -567,14 +494,14 @@ class Extraction:
         self.event_count += len(indices)
 
 
-def _logged_names(block: EntryBlock, indices: Sequence[int]) -> list[str | None]:
+def _logged_names(block: EntryBlock, indices: Numbers) -> list[str | None]:
     """Name some lines without templates. One with fields is an event, even if it has no `action` or `event`."""
     events = block.with_fields(indices)
-    names: dict[int, str | None] = dict.fromkeys(events)
+    names: dict[int, str | None] = dict.fromkeys(events.tolist())
     for key in reversed(_KEYS_OF_NAMES):
-        values = zip(events, block.values(events, key, dict.get), strict=True)
+        values = zip(events.tolist(), block.values(events, key, dict.get), strict=True)
         names |= {at: name for at, name in values if isinstance(name, str)}
-    return list(map(names.get, indices, repeat(OTHER_LINE)))
+    return list(map(names.get, indices.tolist(), repeat(OTHER_LINE)))
 
 
 def _states_node(writer: Writer, events: Iterable[tuple[str | None, Mapping[str, Any]]]) -> bool:

@@ -12,6 +12,7 @@ from functools import cache
 from itertools import islice
 from typing import NamedTuple
 
+from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.logs.meaning.entries import RECORD_START, Line
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, leading_time, split_prefix
@@ -69,11 +70,11 @@ class OpenEntries:
         return any(template.exact.search(text) for template in self._matcher.candidates(text))
 
 
-def mark_continuations(block: EntryBlock, events: set[int]) -> None:
+def mark_continuations(block: EntryBlock, events: Numbers) -> None:
     """Make the lines of a block irregular that may continue an entry or be continued. `events` match a template."""
-    undated = set(block.undated())
-    if not undated.issuperset(block.regular(sorted(events))):  # Only a dated entry goes on without indentation.
-        bare = undated - events
+    undated = block.undated()
+    if not np.isin(block.regular(events), undated).all():  # Only a dated entry goes on without indentation.
+        bare = np.setdiff1d(undated, events).tolist()
         block.irregular.update(bare, (at - 1 for at in bare if at))
     block.irregular.update(continuable_lines(block.lines, list(block.irregular)))
 

@@ -64,7 +64,7 @@ def test_blocks_have_the_events_of_the_general_reader(prefix, layout, tmp_path, 
         for own, other in zip(found, expected, strict=True):
             assert own == other, name
         if name == "lines" and (prefix, layout) in QUICK:
-            assert len(parsed) < 0.75 * COUNT
+            assert sum(line[0] > 0 for line in parsed) < 0.75 * COUNT
 
 
 def test_times_compared_as_text_are_corrected_like_parsed_ones():

@@ -143,12 +143,12 @@ def test_violation_in_the_last_line_is_found_without_parsing_most(has_rules, lay
     )
     parsed = []
     parse = EntryReader.parse
-    monkeypatch.setattr(EntryReader, "parse", lambda *arguments: parsed.append(1) or parse(*arguments))
+    monkeypatch.setattr(EntryReader, "parse", lambda *arguments: parsed.append(arguments[1]) or parse(*arguments))
     options = {"rules": tmp_path / "rules.dsc"} if has_rules else {}
     with fast_path(EARLY):
         report = dscheck.verify(tmp_path / "all.log", **options)
     assert report.exit_code() == 1
-    assert len(parsed) < 0.75 * len(lines)
+    assert len(set(parsed)) < 0.75 * len(lines)
 
 
 @pytest.mark.parametrize(

@@ -77,7 +77,8 @@ def compare(seed, form, layout, tmp_path, monkeypatch):
         for own, other in zip(found, expected, strict=True):
             assert own == other, name
         has_blocks = layout != "attributes" or form is otlp
-        assert len(parsed) < one_by_one - COUNT / 8 or not has_blocks, name
+        of_file = [line for line in parsed if line[0]]  # The experiments of a plan have the number 0.
+        assert len(of_file) < one_by_one - COUNT / 8 or not has_blocks, name
 
 
 FORMS = [otlp, loki, elasticsearch, fluent_bit]

@@ -28,6 +28,10 @@ from dscheck.traces.logs.syntax.times.time_columns import parsed_times
 
 _Selection = Callable[[Iterable[LineBlock], Sequence[Numbers]], Iterator[tuple[int, str]]]
 _MANY = 100  # events; fewer times are faster to parse one by one
+# Adding a run of copies takes about as long as reading four events. If so many runs of a block have been shorter than
+# that on average, its other events are read one by one.
+_SHORT_RUN = 4
+_MAX_SHORT_RUNS = 200
 
 
 class CopiedEvents:
@@ -57,6 +61,7 @@ class CopiedEvents:
         self._copies: Any = None  # the `EventPlan` of which the line is a copy
         self._columns: dict[str, Any] = {}
         self._withheld: list[int] = []
+        self._short_runs = 0.0  # how many more runs there were than their events have paid for
 
     def other_lines(
         self,
@@ -95,7 +100,7 @@ class CopiedEvents:
             yield number, line
             if remarks:
                 self._learn(number, is_plain=remarks == self._remarks())
-            is_idle = may_withhold()
+            is_idle = may_withhold() and self._short_runs < _MAX_SHORT_RUNS
         self._add_withheld()
 
     def in_turn(self, entries: Iterator[Entry]) -> Iterator[Entry]:
@@ -110,6 +115,7 @@ class CopiedEvents:
         self._examples = np.full(block.line_count, None)
         self._copies = np.full(block.line_count, None)
         self._columns = {}
+        self._short_runs = 0
         if len(self._known) >= MAX_SHAPES:
             self._known.clear()
         shapes = list(shapes_in(block, self._plans.min_lines))
@@ -131,7 +137,7 @@ class CopiedEvents:
         if pinned := shape.varying(known.pinned):
             for narrower in shape.pinned(pinned, self._plans.min_lines):
                 self._prepare(narrower, plan)
-        elif (columns := known.columns(shape.matrix)) is not None:
+        elif (columns := known.columns(shape)) is not None:
             self._copies[shape.indices] = known
             self._copies[-1] = None  # The last line of a file may be cut, or continue in another.
             for name, values in columns.items():
@@ -162,7 +168,7 @@ class CopiedEvents:
             shape, plan = self._examples[index]
             known = None
             if is_plain and self._context.guards.may_skip_copies(entry):
-                line = shape.matrix[shape.indices == index]
+                line = shape.only(shape.indices == index)
                 known = event_plan(plan, line, entry, event, self._context.mapping, self._nodes.key)
             self._known[shape.masked] = known
             self._prepare(shape, plan)
@@ -173,6 +179,7 @@ class CopiedEvents:
             return
         indices = np.array(self._withheld)
         self._withheld.clear()
+        self._short_runs += 1 - len(indices) / _SHORT_RUN
         converter = self._converter
         lines = indices + self._first_line
         plans = self._copies[indices].tolist()

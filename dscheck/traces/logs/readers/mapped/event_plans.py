@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterator, Mapping
 from copy import copy
 from typing import Any, NamedTuple
 
-from dscheck.traces.events.arrays import Bytes
 from dscheck.traces.events.event import GROUP_SYNONYMS, Event
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ATTRIBUTE_DEFAULTS
@@ -33,6 +32,7 @@ from dscheck.traces.logs.meaning.node_logs import process_id
 from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, ShapePlan
 from dscheck.traces.logs.syntax.fields import FIELDS, checked_values, typed, typed_column
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, PID, TIME, LogRecord
+from dscheck.traces.logs.syntax.shapes import Shape
 from dscheck.traces.logs.syntax.writer_labels import normalized
 
 TIME_FIELDS = ("ts", "timestamp")
@@ -73,7 +73,7 @@ class EventPlan:
         self._plan = plan
         self._data = data
 
-    def columns(self, matrix: Bytes) -> dict[str, list[Any]] | None:
+    def columns(self, shape: Shape) -> dict[str, list[Any]] | None:
         """Return the attributes of the events of some lines, or None if one is invalid.
 
         A column has one value if all share it. `time` is still as it was written, and `seq` and `op` are only
@@ -86,7 +86,7 @@ class EventPlan:
         columns = {name: [value] for name, value in attributes.items() if value != ATTRIBUTE_DEFAULTS[name]}
         others = {}
         for field, key, convert in self._data:
-            values = convert(_logged_values(self._plan, key, matrix))
+            values = convert(_logged_values(self._plan, key, shape))
             if field == self.time_field:
                 columns["time"] = values
             elif field not in FIELDS:
@@ -102,12 +102,12 @@ class EventPlan:
 
 
 def event_plan(
-    plan: ShapePlan, line: Bytes, entry: Entry, event: Event, mapping: FieldMapping, node_key: str
+    plan: ShapePlan, line: Shape, entry: Entry, event: Event, mapping: FieldMapping, node_key: str
 ) -> EventPlan | None:
     """Return the plan for the copies of an event, or None if each needs the general reader.
 
     Args:
-        line: a matrix with the one line of the event.
+        line: a shape with only the line of the event.
     """
     _, logged, native = entry
     assert isinstance(logged, LogRecord)  # as is every record of a service log
@@ -148,12 +148,12 @@ def _part(plan: ShapePlan, key: str) -> tuple[str, str]:
     return parts[0] if parts else (RECORD, key)
 
 
-def _logged_values(plan: ShapePlan, key: str, matrix: Bytes) -> list[Any]:
+def _logged_values(plan: ShapePlan, key: str, shape: Shape) -> list[Any]:
     part = _part(plan, key)
-    return corrected_times(plan, part, matrix) if key == TIME else plan.copied(part, matrix)
+    return corrected_times(plan, part, shape) if key == TIME else plan.copied(part, shape)
 
 
-def _varying_keys(plan: ShapePlan, line: Bytes, logged: LogRecord) -> set[str] | None:
+def _varying_keys(plan: ShapePlan, line: Shape, logged: LogRecord) -> set[str] | None:
     """Return the keys whose values differ between the lines, or None if the plan cannot account for the record."""
     own = {*plan.keys(RECORD), *plan.keys(FIELD)}
     if logged.conflicts or len(set(map(str.lower, own))) < len(own):  # `lock` and `Lock` may contradict each other.
@@ -174,7 +174,7 @@ def _varying_keys(plan: ShapePlan, line: Bytes, logged: LogRecord) -> set[str] |
 def _affects_other_fields(key: str, value: Any) -> bool:
     """Return whether the default reading may do more with a value than to give it to one field."""
     is_part_of_time = key in DAY_KEYS or normalized(key) in ZONE_KEYS
-    may_name_writer = normalized(key) in SHARED_KEYS or key in HOST_OBJECTS
+    may_name_writer = normalized(key) in SHARED_KEYS or (key in HOST_OBJECTS and isinstance(value, dict))
     is_nested = key.startswith(DOTTED_FIELDS) or key == "other" or (not key.islower() and "{" in str(value))
     may_be_invalid = key in ("seq", "lc", "term") and len(str(value)) > _MAX_DIGITS
     return is_part_of_time or may_name_writer or is_nested or may_be_invalid

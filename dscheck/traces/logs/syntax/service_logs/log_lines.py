@@ -114,6 +114,8 @@ _STACK_LINE = lazy_pattern(
     r'|Exception in thread "[^"]*+" (?>[\w$]++\.)*+[A-Z][\w$]*+(?::|\s*+\Z)'  # the JVM's handler of uncaught exceptions
     r"|During handling of the above exception|The above exception was the direct cause"
 )
+# Each line of a stack trace that begins with prose has one of these.
+STACK_PHRASES = ("Traceback", "Caused by", "Exception in thread", "above exception")
 _STARTS_OF_ENTRY = frozenset("{[0123456789")  # No line of a stack trace begins with one of these.
 _NEVER_DATES = frozenset({"node", "lock", "key", "value", "result", "group"})
 # The keys whose values are compared without case: `role=LEADER role=leader` is no conflict.

@@ -1,6 +1,6 @@
-"""Parses many timestamps at once, and finds the lines that may have the first or the last one."""
+"""Parses many timestamps at once."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -9,9 +9,6 @@ from dscheck.traces.events.packed_events import ABSENT
 from dscheck.traces.logs.syntax.times.timestamps import SECOND
 
 _SECONDS = lazy_pattern(r":\d\d:([0-5]\d)(?:[.,](\d{1,9}))?(?![\d:])")  # `01` and `25` in `10:00:01.25`
-# `:00:01.25` in `10:00:01.25 CET`, and a Unix time. The group is the possible zone, which is empty for a Unix time.
-_WITHIN_HOUR = lazy_pattern(r":\d\d:\d\d[\d.,]*+( ?(?:[A-Za-z]++|[+-][\d:]++|\d{4}\b))?")
-_UNIX_TIME = lazy_pattern(r"1(?<![\w.-]1)\d{9}[\d.]*+()")
 _UNIX_SECONDS = lazy_pattern(r"(?:1[4-9]|2[01])[0-9]{8}(?:\.[0-9]{1,9})?")  # within `UNIX_SECONDS`
 _NANOSECOND_DIGITS = 19  # of such a time
 _MAX_LENGTH = 64  # characters of a date
@@ -102,21 +99,3 @@ def runs_of_minutes(values: Sequence[Any]) -> tuple[Marks, Numbers]:
     characters[:, columns] = 0
     continues[1:] = fits[1:] & fits[:-1] & (characters[1:] == characters[:-1]).all(axis=1)
     return continues, seconds
-
-
-def lines_with_extreme_times(lines: Sequence[str], indices: Iterable[int]) -> list[int]:
-    """Return the lines with the first and the last time of each key and hour, and those without a recognizable time."""
-    found: dict[tuple[str, str | None], list[tuple[str, int]]] = {}
-    selected = []
-    for at in indices:
-        line = lines[at]
-        is_dated = False
-        # Times with the same preceding characters and zone form a group, within which they sort as strings.
-        for pattern, context in ((_WITHIN_HOUR, len('ts":"2025-03-14T10')), (_UNIX_TIME, len('ts":'))):
-            for time in pattern.finditer(line):
-                start = time.start()
-                found.setdefault((line[max(start - context, 0) : start], time[1]), []).append((time[0].rstrip("Z"), at))
-                is_dated = True
-        if not is_dated:
-            selected.append(at)
-    return selected + [extreme(times)[1] for times in found.values() for extreme in (min, max)]
