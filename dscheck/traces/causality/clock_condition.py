@@ -44,7 +44,7 @@ class Messages:
     Attributes:
         have_ids: no channel has two sends, so each receive is of a known one.
         unsent: the number of receives for which no send is recorded.
-        has_unreceived: some send was never received, so the bound of a later receive may be too low.
+        ambiguous: the number of receives that fit several sends, so that their bounds may be too low.
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -54,7 +54,7 @@ class Messages:
         self.channels = channels_of(trace, self._peers, [name or "" for name in events.column("msg")])
         self.have_ids = all(channel.name and len(channel.sends) <= 1 for channel in self.channels)
         self.unsent = sum(len(channel.deliveries) for channel in self.channels if not channel.sends)
-        self.has_unreceived = any(len(channel.sends) > len(channel.deliveries) for channel in self.channels)
+        self.ambiguous = sum(len(channel.deliveries) for channel in self.channels if len(channel.sends) > 1)
 
     def certain(self) -> list[Channel]:
         """Return the channels whose bounds are certain. With ids, a surplus is only a message that arrives twice."""

@@ -28,10 +28,12 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import VerifyOptions
 
 REPEATED_ACQUIRES = "repeated acquires"  # among the counts of an acceptance
+UNPAIRED_RECEIVES = "unpaired receives"  # among the counts of causality: they fit several sends, or none
 _REPEATED = "@repeated"  # in `Event.other` of such an acquire
 _ONLY_LOCK = "the lock"
-_WITH_IDS = Assumption(
-    AssumptionKind.SCOPE, "Some sends were never received, so ids of the messages would allow a full check."
+_BY_COUNTING = Assumption(
+    AssumptionKind.SCOPE,
+    "A receive that fits several sends belongs to the earliest one left; ids of the messages would check that.",
 )
 
 Check = Callable[[Trace], TraceFinding]
@@ -59,6 +61,8 @@ def _check_clocks(trace: Trace) -> TraceFinding:
         doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a shorter trace.")
         return unknown(causality.CHECK, FindingKind.TOO_LARGE, doubt)
     counts |= {f"{clock.name}s": int(clock.stamped.sum()) for clock in clocks}
+    if unpaired := messages.unsent + messages.ambiguous:
+        counts[UNPAIRED_RECEIVES] = unpaired
     faults = [fault for clock in clocks if (fault := clock.fault(messages))]
     for fault in sorted(faults, key=lambda fault: isinstance(fault.reason, Doubt)):
         if isinstance(fault.reason, Doubt):
@@ -69,11 +73,11 @@ def _check_clocks(trace: Trace) -> TraceFinding:
         doubt = Doubt(Cause.VACUOUS, problem, "Log the sends and the receives of all nodes, each with its clock.")
         return unknown(causality.CHECK, FindingKind.NO_MESSAGE_COMPARED, doubt, counts=counts)
     counts["messages"] = compared
-    subjects = tuple(name for name in counts if name not in ("events", "nodes"))
+    subjects = tuple(name for name in counts if name not in ("events", "nodes", UNPAIRED_RECEIVES))
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
     finding = accepted(causality.CHECK, tested, counts=counts, evidence=Evidence(len(trace.events), subjects))
-    if messages.has_unreceived and not messages.have_ids:
-        finding = assuming(finding, _WITH_IDS)
+    if messages.ambiguous:
+        finding = assuming(finding, _BY_COUNTING)
     if messages.unsent:
         text = f"{counted(messages.unsent, 'receive')} had no known send to compare with."
         finding = assuming(finding, Assumption(AssumptionKind.SCOPE, text))

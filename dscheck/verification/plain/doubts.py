@@ -30,7 +30,7 @@ from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.survey import Column
 from dscheck.traces.logs.plain.times import never_falls
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
-from dscheck.verification.plain import unread_keys, unread_names
+from dscheck.verification.plain import unread_ids, unread_keys, unread_names
 from dscheck.verification.plain.objections import Objection
 from dscheck.verification.plain.overlaps import Overlap, overlap_of
 from dscheck.verification.plain.readings import Reading
@@ -54,7 +54,9 @@ def weighed(finding: TraceFinding, reading: Reading) -> Weighed:
     if topic is None:
         return Weighed(finding)
     if _is_only_a_tie_in_time(finding, topic):
-        return Weighed(accepted(CLOCKS, "each receive is later than its send", counts=finding.counts))
+        return weighed(accepted(CLOCKS, "each receive is later than its send", counts=finding.counts), reading)
+    if finding.outcome is TraceOutcome.UNKNOWN and (objection := unread_ids.unread_id(finding, topic, reading)):
+        return Weighed(finding, objection.suggestion)
     tests = {TraceOutcome.REJECTED: _OF_REJECTIONS, TraceOutcome.ACCEPTED: _OF_ACCEPTANCES}.get(finding.outcome, ())
     for test in tests:
         found = test(finding, topic, reading)
@@ -287,6 +289,7 @@ _OF_REJECTIONS: tuple[_Test, ...] = (
     unread_keys.time_against_lines,
     _unread_messages,
     _unread_clock_event,
+    unread_ids.unread_id,
     unread_keys.several_runs,
     _semaphore,
     _unclear_outcome,
@@ -302,6 +305,7 @@ _OF_REJECTIONS: tuple[_Test, ...] = (
 _OF_ACCEPTANCES: tuple[_Test, ...] = (
     unread_keys.time_against_lines,
     _unread_messages,
+    unread_ids.unread_id,
     _event_in_a_sentence,
     unread_keys.several_holders_in_a_node,
 )

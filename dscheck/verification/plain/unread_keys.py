@@ -13,7 +13,7 @@ from dscheck.traces.logs.meaning.vocabulary import plain_name, rank_of_key, word
 from dscheck.traces.logs.plain.leaders import reports_in
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.survey import Column
-from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
+from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic, joined
 from dscheck.verification.plain.objections import Objection
 from dscheck.verification.plain.readings import Reading
 from dscheck.verification.plain.suggestions import Suggestion
@@ -63,10 +63,6 @@ def _is_number(column: Column, rows: list[int]) -> bool:
     return all(type(column.values[row]) is int for row in rows) and "id" not in _words(column)
 
 
-def _joined(columns: list[Column]) -> str:
-    return ' + "/" + '.join(column.source for column in columns)
-
-
 def _alone_and_together(columns: list[Column]) -> list[list[Column]]:
     """Return each key by itself, and then all of them, as `topic` and `partition` name one group."""
     return [[column] for column in columns[:_MAX_KEYS]] + ([columns] if len(columns) > 1 else [])
@@ -95,10 +91,10 @@ def unnamed_lock(finding: TraceFinding, topic: Topic, reading: Reading) -> Objec
         ):
             keys.append(key)
     others = [
-        Suggestion(f"{_listed(some)} tells the locks apart", fields={"lock": _joined([*some, *named])})
+        Suggestion(f"{_listed(some)} tells the locks apart", fields={"lock": joined([*some, *named])})
         for some in _alone_and_together(keys)
     ]
-    as_read = Suggestion("no other key names the lock", fields={"lock": _joined(named) or '"lock"'})
+    as_read = Suggestion("no other key names the lock", fields={"lock": joined(named) or '"lock"'})
     return _by_other_readings(finding, reading, others, as_read)
 
 
@@ -126,10 +122,10 @@ def unnamed_group(finding: TraceFinding, topic: Topic, reading: Reading) -> Obje
             groups.append(key)
     named = topic.sources["group"]
     others += [
-        Suggestion(f"each {_listed(some)} has its own leader", fields={"group": _joined([*some, *named])})
+        Suggestion(f"each {_listed(some)} has its own leader", fields={"group": joined([*some, *named])})
         for some in _alone_and_together(groups)
     ]
-    as_read = Suggestion("all these nodes take part in one election", fields={"group": _joined(named) or '"all"'})
+    as_read = Suggestion("all these nodes take part in one election", fields={"group": joined(named) or '"all"'})
     return _by_other_readings(finding, reading, others, as_read)
 
 
@@ -175,7 +171,7 @@ def holder_at_replicas(finding: TraceFinding, topic: Topic, reading: Reading) ->
     if topic.check != LOCKS or not clients or "node" in reading.options.fields:
         return None
     alone = Suggestion(f"`{clients[0].source}` alone names the holder", fields={"node": clients[0].source})
-    as_read = Suggestion("it is another holder at each node", fields={"node": _joined(parts)})
+    as_read = Suggestion("it is another holder at each node", fields={"node": joined(parts)})
     return _by_other_readings(finding, reading, [alone], as_read)
 
 
@@ -246,7 +242,7 @@ def several_holders_in_a_node(finding: TraceFinding, topic: Topic, reading: Read
     keys = [*whole.nodes.columns, *_unread(whole, (whole.topic(LOCKS) or topic).rows)]
     read = {column.source for column in reading.recognition.nodes.columns}
     for key in [key for key in keys if key.source not in read][:_MAX_KEYS]:
-        node = _joined([*reading.recognition.nodes.columns, key])
+        node = joined([*reading.recognition.nodes.columns, key])
         finer = Suggestion(f"each `{key.source}` is a holder of its own", (LOCKS,), {"node": node})
         other = reading.under(finer).finding(LOCKS)
         if other is not None and other.outcome is TraceOutcome.REJECTED:

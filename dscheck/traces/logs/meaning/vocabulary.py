@@ -83,7 +83,8 @@ _KEYS = {
     ),
     "vc": "vc_after vector_clock_after vc vector_clock vclock vec_clock vector_time vector_ts vector_timestamp",
     "clock": "clock_after new_clock updated_clock local_clock clock clock_value clk vector",
-    "msg": "msg message mid packet tag msg_type message_type type payload content request",
+    "msg": "msg message mid sent_msg packet tag msg_type message_type type payload content request",
+    "recv_msg": "recv_msg received_msg",
     "stamp": (
         "msg_ts msg_clock msg_timestamp msg_lamport message_clock message_timestamp "
         "received_clock received_ts received_timestamp sender_clock"
@@ -116,8 +117,8 @@ NESTED_OBJECTS = (
     "state",
 )
 # Of such an object only the id is read. Its clock, term or type are those of the message, and not of the event.
-MESSAGE_OBJECTS = word_set("message msg packet")
-MESSAGE_IDS = word_set("id uuid mid msgid messageid")
+MESSAGE_OBJECTS = word_set("message msg packet envelope headers")
+MESSAGE_IDS = word_set("id uuid guid mid msgid messageid")
 
 SUCCESSES = word_set("true 1 yes ok success succeeded successful granted acquired released locked done")
 FAILURES = word_set(

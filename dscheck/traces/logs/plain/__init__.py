@@ -10,7 +10,7 @@ The result is an ordinary mapping file, which the readers apply, and which `dsch
 1. `records` reads the records of any container.
 2. `survey` arranges a sample of them, which has every key and event name, as columns.
 3. `locks`, `leaders` and `clocks` each find their topic in the survey, by `meaning.vocabulary` and by what the user has
-   stated. `messages` serves `clocks`, and `nodes` and `times` find what all topics share.
+   stated. `messages` and `message_keys` serve `clocks`, and `nodes` and `times` find what all topics share.
 4. `recognition` joins their rules.
 
 A guess may lead to an unknown result, but never to a wrong verdict. So nothing here searches a value for words, and

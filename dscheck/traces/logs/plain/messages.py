@@ -9,6 +9,7 @@ from collections import Counter
 from typing import NamedTuple
 
 from dscheck.traces.logs.meaning.vocabulary import KEYS, Form, Meaning, rank_of_key
+from dscheck.traces.logs.plain.message_keys import columns_with_members, is_named_as_id
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
 from dscheck.traces.logs.plain.topic import meanings, origin, translated
 
@@ -109,8 +110,13 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
     nouns = {value: name.noun for value, name in messages.names.items() if name.noun}
     logged = messages.column.values
     by_noun = Column("", {row: nouns[logged[row]] for row in messages.rows() if logged[row] in nouns})
-    options = [(column, column) for column in survey.candidates("msg") if column is not messages.column]
+    keyed = [column for column in survey.candidates("msg") if column is not messages.column]
+    options = [(sent, received) for sent in keyed for received in (*survey.candidates("recv_msg"), sent)]
+    if "recv_msg" in survey.stated.fields:
+        options = [(sent, received) for sent, received in options if received is not sent]
     if "msg" not in survey.stated.fields:
+        nested = [column for column in columns_with_members(survey) if "." in column.source and is_named_as_id(column)]
+        options += [(column, column) for column in nested if _tells_sends_apart(column, sends, receives)]
         options += [(clock, stamp) for clock in clocks[:1] for stamp in survey.candidates("stamp")]
         options.append((by_noun, by_noun))
         unknown = (column for column in _unknown_keys(survey) if column not in peers)

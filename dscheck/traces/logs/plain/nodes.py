@@ -5,7 +5,7 @@ from typing import NamedTuple
 from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name
 from dscheck.traces.logs.plain.clocks import vector_of
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
-from dscheck.traces.logs.plain.topic import copied, origin
+from dscheck.traces.logs.plain.topic import copied, joined, origin
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST
 
 
@@ -90,7 +90,7 @@ def _of_parts(parts: list[Column]) -> Nodes:
     names = {row: str(value) for row, value in first.values.items()}
     if len(parts) == 1:
         return Nodes(rules, origin("node", parts), names, parts)
-    rules.append("node = " + ' + "/" + '.join(column.source for column in parts))
+    rules.append(f"node = {joined(parts)}")
     whole = [row for row in names if all(row in column.values for column in parts)]
     names |= {row: "/".join(str(column.values[row]) for column in parts) for row in whole}
     return Nodes(rules, [origin("node", parts)[0].replace(" or ", " and ")], names, parts)

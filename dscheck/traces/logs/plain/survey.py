@@ -106,6 +106,11 @@ class Survey:
         """The paths of all logged keys."""
         return [path for path in self.columns if not path.startswith("@")]
 
+    @property
+    def listed_keys(self) -> str:
+        """A line of help that names the keys."""
+        return f"the keys are {listed(self.keys, MAX_LISTED)}" if self.keys else "its lines have no keys"
+
     def _column_of(self, field: str, source: str) -> Column:
         if source in self.columns:
             return self.columns[source]
@@ -117,8 +122,7 @@ class Survey:
             if not (value is ABSENT or value is NULL or value is None or isinstance(value, Dropped)):
                 values[row] = typed("value", str(value)) if isinstance(value, Text) else value
         if not values and source != "null":
-            keys = f"the keys are {listed(self.keys, MAX_LISTED)}"
-            remedy = "\n".join(filter(None, (hint(source, self.keys), keys)))
+            remedy = "\n".join(filter(None, (hint(source, self.keys), self.listed_keys)))
             raise TraceError(place, f"no record has a value for `--field {field}={source}`", remedy)
         return Column(source, values)
 
@@ -126,7 +130,9 @@ class Survey:
         """Return the columns that may hold a field, best first. A stated source is the only one."""
         if field in self._stated:
             return [self._stated[field]] if self._stated[field].values else []
-        taken = set(self.stated.fields.values())
+        # A receive may identify its send by the clock or the time of that send, which remain such.
+        shared = ("msg",) if "recv_msg" in self.stated.fields else ()
+        taken = {source for name, source in self.stated.fields.items() if name not in shared}
         ranks = {path: rank_of_key(column.key, field) for path, column in self.columns.items() if path not in taken}
         ranked = [(rank, "." in path, path) for path, rank in ranks.items() if rank is not None]
         return [self.columns[path] for *_, path in sorted(ranked, key=lambda entry: entry[:2])]

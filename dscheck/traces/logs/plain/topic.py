@@ -89,6 +89,11 @@ def copied(name: str, columns: Iterable[Column]) -> list[str]:
     return [f"{name} = {column.source}" for column in columns][::-1]
 
 
+def joined(columns: Iterable[Column]) -> str:
+    """Return the source whose value has those of several columns, as `host + "/" + thread`."""
+    return ' + "/" + '.join(column.source for column in columns)
+
+
 def origin(what: str, columns: Iterable[Column]) -> list[str]:
     """Return a phrase such as "node from `pid`", or none if there is no column."""
     names = " or ".join(source_name(column.source) for column in columns)

@@ -1,0 +1,50 @@
+"""Finds the keys that may identify a message, also within objects such as `{"message": {"id": 7}}`."""
+
+from collections.abc import Iterator
+
+from dscheck.traces.logs.meaning.vocabulary import MESSAGE_IDS, MESSAGE_OBJECTS, plain_name, rank_of_key, words_in
+from dscheck.traces.logs.plain.records import path_of
+from dscheck.traces.logs.plain.survey import Column, Survey
+
+_MAX_DEPTH = 4
+
+
+def columns_with_members(survey: Survey) -> list[Column]:
+    """Return the logged keys, and the members of all objects except vector clocks."""
+    found = {key: survey.columns[key] for key in survey.keys}
+    for key in survey.keys:
+        for member in _members(survey.columns[key], _MAX_DEPTH):
+            found.setdefault(member.source, member)
+    return list(found.values())
+
+
+def _members(column: Column, depth: int) -> Iterator[Column]:
+    if not depth or any(rank_of_key(column.key, field) is not None for field in ("vc", "clock")):
+        return
+    members: dict[str, Column] = {}
+    for row, value in column.values.items():
+        if not isinstance(value, dict):
+            continue
+        for key, member in value.items():
+            if key not in members:
+                members[key] = Column(f"{column.source}.{path_of(key)}", {})
+            if member not in (None, ""):
+                members[key].values[row] = member
+    for inner in members.values():
+        yield inner
+        yield from _members(inner, depth - 1)
+
+
+def is_in_message(column: Column) -> bool:
+    """Return whether a key is part of a message, and so has one value at its send and at its receive."""
+    return not MESSAGE_OBJECTS.isdisjoint(map(plain_name, column.source.split(".")[:-1]))
+
+
+def is_named_as_id(column: Column) -> bool:
+    """Return whether a key is one such as `id` or `uuid`."""
+    return plain_name(column.key) in MESSAGE_IDS
+
+
+def has_id_in_name(column: Column) -> bool:
+    """Return whether a key is one such as `order_id`."""
+    return not MESSAGE_IDS.isdisjoint(words_in(column.key))

@@ -1,0 +1,152 @@
+"""Wherever a trace has the ids of its messages, a receive is compared with its own send, or the result is unknown.
+
+Each trace sends at the clocks 4 and 6, and receives the second message at 7 if it is healthy, or at 5 if it is faulty.
+Without the ids, the faulty receive could be that of the first message.
+"""
+
+import csv
+import json
+import shlex
+
+import pytest
+
+from dscheck.cli.verify import parse_options
+from dscheck.traces.account import AssumptionKind
+from dscheck.verification.runner.verification import verify
+
+TWINS = pytest.mark.parametrize(("clock", "outcome"), [(7, "accepted"), (5, "rejected")], ids=["healthy", "faulty"])
+
+
+def same(first, second):
+    return first, first, second, second
+
+
+def inside(path, first, second):
+    for key in reversed(path.split(".")):
+        first, second = {key: first}, {key: second}
+    return same(first, second)
+
+
+# The further keys of the first send, its receive, the second send and its receive.
+RECOGNIZED = {
+    "message.id": inside("message.id", "o-1", "p-1"),
+    "a number in a message": inside("msg.id", 1, 2),
+    "payload.id": inside("payload.id", "o-1", "p-1"),
+    "envelope.uuid": inside("envelope.uuid", "9f1c", "07ab"),
+    "a header": inside("record.headers.messageId", "o-1", "p-1"),
+    "an unknown object": inside("letter.id", "o-1", "p-1"),
+    "correlation": inside("correlation", "o-1", "p-1"),
+    "a key for each direction": ({"sent_msg_id": 1}, {"recv_msg_id": 1}, {"sent_msg_id": 2}, {"recv_msg_id": 2}),
+}
+SUGGESTED = {
+    "id": inside("id", "o-1", "p-1"),
+    "a number": inside("correlation", 17, 18),
+    "a number in a payload": inside("payload.id", 17, 18),
+    "a key of another field": inside("key", "o-1", "p-1"),
+    "an unknown member": inside("letter.stamp.ref", "o-1", "p-1"),
+    "beside a repeated name": same({"tag": "ORDER", "no": 1}, {"tag": "ORDER", "no": 2}),
+    "another key at the receive": (
+        {"id": "e1"},
+        {"id": "e2", "cause": "e1"},
+        {"id": "e3"},
+        {"id": "e4", "cause": "e3"},
+    ),
+    "numbers under two keys": ({"out": 11}, {"in": 11}, {"out": 12}, {"in": 12}),
+    "the clock of the send": ({}, {"message": {"lamport": 4}}, {}, {"message": {"lamport": 6}}),
+}
+
+
+def records(keys, clock):
+    steps = [("api", "send", 4), ("billing", "recv", 5), ("billing", "send", 6), ("shipping", "recv", clock)]
+    return [
+        {"service": node, "event": event, "lamport": lamport, **further}
+        for (node, event, lamport), further in zip(steps, keys, strict=True)
+    ]
+
+
+def as_json(trace, folder):
+    (path := folder / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in trace), "utf-8")
+    return str(path)
+
+
+def verified(path, *options):
+    (result,) = verify([path], parse_options([path, *options])).traces
+    return result
+
+
+def followed(path):
+    """Return the result of the command that an unknown result suggests."""
+    first = verified(path)
+    assert first.outcome == "unknown"
+    return verified(path, *shlex.split(first.command)[3:])
+
+
+def assert_paired(result, outcome):
+    """The verdict rests on no assumption, and a rejection blames the second send."""
+    (finding,) = result.answered
+    assert finding.outcome == outcome
+    assert not finding.assumptions
+    assert sorted(witness.node for witness in finding.core) == (
+        [] if outcome == "accepted" else ["billing", "shipping"]
+    )
+
+
+@TWINS
+@pytest.mark.parametrize("name", RECOGNIZED)
+def test_an_id_in_a_usual_place_is_read(name, clock, outcome, tmp_path):
+    assert_paired(verified(as_json(records(RECOGNIZED[name], clock), tmp_path)), outcome)
+
+
+@TWINS
+@pytest.mark.parametrize("name", SUGGESTED)
+def test_a_possible_id_is_suggested(name, clock, outcome, tmp_path):
+    assert_paired(followed(as_json(records(SUGGESTED[name], clock), tmp_path)), outcome)
+
+
+def test_counting_blames_no_send_if_a_key_may_identify_it(tmp_path):
+    assert_paired(followed(as_json(records(SUGGESTED["a number"], 2), tmp_path)), "rejected")
+
+
+@TWINS
+@pytest.mark.parametrize(("column", "read"), [("message.id", verified), ("Ref No", followed)])
+def test_a_column_of_a_table(column, read, clock, outcome, tmp_path):
+    trace = records(same({column: 1}, {column: 2}), clock)
+    with (path := tmp_path / "run.csv").open("w", encoding="utf-8", newline="") as file:
+        csv.writer(file).writerows([trace[0], *(record.values() for record in trace)])
+    assert_paired(read(str(path)), outcome)
+
+
+@TWINS
+def test_two_keys_identify_a_message_together(clock, outcome, tmp_path):
+    trace = records(same({"origin": "x", "no": 1}, {"origin": "y", "no": 1}), clock)
+    trace.insert(0, {"service": "billing", "event": "send", "lamport": 1, "origin": "y", "no": 0})
+    assert_paired(followed(as_json(trace, tmp_path)), outcome)
+
+
+@pytest.mark.parametrize("extra", [{}, {"ref": "p-1"}], ids=["a send without it", "a retransmission"])
+def test_a_key_that_only_narrows_the_sends_down(extra, tmp_path):
+    def path(clock):
+        late = {"service": "billing", "event": "send", "lamport": 9, **extra}
+        return as_json([*records(inside("ref", "o-1", "p-1"), clock), late], tmp_path)
+
+    assert verified(path(7)).outcome == "accepted"
+    assert followed(path(5)).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("clock", "outcome"), [(2399, "accepted"), (100, "rejected")])
+def test_ids_of_a_long_log_that_is_grouped_by_node(clock, outcome, tmp_path):
+    sends = [{"service": "a", "event": "send", "lamport": 2 * at, "no": 7000 + at} for at in range(1, 1200)]
+    receives = [{"service": "b", "event": "recv", "lamport": clock, "no": 8199}]
+    assert followed(as_json(sends + receives, tmp_path)).outcome == outcome
+
+
+def test_an_acceptance_by_counting_says_so(tmp_path):
+    (finding,) = verified(as_json(records(SUGGESTED["a number"], 5), tmp_path), "--field", "msg=null").answered
+    assert finding.outcome == "accepted"
+    assert [assumption.kind for assumption in finding.assumptions] == [AssumptionKind.SCOPE]
+
+
+@pytest.mark.parametrize(("clock", "outcome"), [(5, "accepted"), (2, "rejected")])
+def test_a_key_that_no_receive_shares_with_a_send_raises_no_doubt(clock, outcome, tmp_path):
+    keys = [{"id": f"e{at}", "level": "info"} for at in range(4)]
+    assert verified(as_json(records(keys, clock), tmp_path)).outcome == outcome
