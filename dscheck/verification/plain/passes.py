@@ -19,8 +19,10 @@ from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.files.input_files import group_rotations
 from dscheck.traces.logs.syntax.files.sources import open_source
+from dscheck.traces.logs.syntax.service_logs.log_lines import LOGGER, TEXT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
+from dscheck.verification.plain import sentences
 from dscheck.verification.plain.doubts import weighed
 from dscheck.verification.plain.native_fields import combined, has_native_fields
 from dscheck.verification.plain.readings import Reading, Verify, stated_words
@@ -237,22 +239,31 @@ def _require_known_words(reading: Reading) -> None:
             problem, close = f"`--word {word}={meaning}` has an unknown meaning", hint(meaning, list(Meaning))
             raise TraceError(place, problem, "\n".join(filter(None, (close, f"the meanings are {', '.join(Meaning)}"))))
         if plain_name(word) not in values:
-            known = f"the events are {listed(sorted(names), MAX_LISTED)}" if names else _keys_of(recognition)
+            known = f"the events are {listed(sorted(names), MAX_LISTED)}" if names else _without_names(recognition)
             raise TraceError(place, f"no event is called `{word}`", "\n".join(filter(None, (hint(word, names), known))))
 
 
-def _keys_of(recognition: Recognition) -> str:
-    return f"the keys are {listed(recognition.survey.keys, MAX_LISTED)}"
+def _without_names(recognition: Recognition) -> str:
+    """Say what to do about a log in which nothing names the events."""
+    if any(TEXT in one.logged for one in recognition.survey.records):
+        remedy = "no line has the name of an event; declare sentences with --rules (`dscheck events` lists templates)"
+    else:
+        remedy = "name the key of the events with --field event=KEY"
+    return f"{remedy}\n{recognition.survey.listed_keys}"
+
+
+def _as_node(key: str) -> str:
+    return "each node has its own logger" if key == LOGGER else f"`{key}` names the node"
 
 
 def _without_node(reading: Reading) -> TraceReport:
     """Refuse an input in which an event has no node, and suggest the key that most resembles one."""
     recognition = reading.recognition
     place = recognition.survey.records[recognition.without_node[0]].place
-    error = Unreadable(place.file, place.line, "no key names the node of this event", _keys_of(recognition))
+    error = Unreadable(place.file, place.line, "no key names the node of this event", recognition.survey.listed_keys)
     if (key := recognition.likely_node_key()) is None:
         return _refusal(replace(error, help=f"log it with every event, as `node`\n{error.help}"))
-    suggestion = Suggestion(f"`{key}` names the node", fields={"node": key})
+    suggestion = Suggestion(_as_node(key), fields={"node": key})
     return _refusal(with_remedy(error, suggestion, reading.files, reading.options))
 
 
@@ -266,9 +277,10 @@ def _without_topics(reading: Reading) -> TraceReport:
         return _with_native_fields(reading, ordinary)
     if ordinary.outcome is not TraceOutcome.UNKNOWN:
         return ordinary
-    if (suggestion := _first_step(recognition)) is None:
+    if (step := _first_step(recognition)) is None:
         return _with_words_in_errors(ordinary, recognition)
-    suggestion = _with_node(suggestion, reading)
+    if (suggestion := _workable(step, reading)) is None:
+        return ordinary
     names = listed(map(shortened, recognition.unread_names), MAX_LISTED)
     problem = f"These events may have several meanings: {names}." if names else "No key is known to name the events."
     doubt = Doubt(Cause.AMBIGUOUS, problem, "")
@@ -293,7 +305,7 @@ def _with_native_fields(reading: Reading, ordinary: TraceReport) -> TraceReport:
         return replace(report, traces=tuple(replace(result, reading=reason) for result in report.traces))
     if recognition.nodes.columns or (key := recognition.likely_node_key()) is None:
         return ordinary
-    suggestion = Suggestion(f"`{key}` names the node", fields={"node": key})
+    suggestion = Suggestion(_as_node(key), fields={"node": key})
     return _refusal(with_remedy(ordinary.errors[0], suggestion, reading.files, reading.options))
 
 
@@ -311,7 +323,7 @@ def _with_words_in_errors(ordinary: TraceReport, recognition: Recognition) -> Tr
     else:
         return ordinary
     problem = "no event was recognized by its name"
-    return _refusal(Unreadable(ordinary.errors[0].file, 0, problem, f"{remedy}\n{_keys_of(recognition)}"))
+    return _refusal(Unreadable(ordinary.errors[0].file, 0, problem, f"{remedy}\n{recognition.survey.listed_keys}"))
 
 
 def _stated_mapping(recognition: Recognition, fields: Mapping[str, str]) -> str:
@@ -339,13 +351,19 @@ def _first_step(recognition: Recognition) -> Suggestion | None:
     return Suggestion(assumes, words=words) if words else None
 
 
-def _with_node(suggestion: Suggestion, reading: Reading) -> Suggestion:
-    """Complete a suggestion that would be refused for lack of a node."""
+def _workable(suggestion: Suggestion, reading: Reading) -> Suggestion | None:
+    """Complete a suggestion that lacks a node or would miss some sentences, or return None if that is impossible."""
     following = reading.under(suggestion).recognition
-    if not following.without_node or (key := following.likely_node_key()) is None:
-        return suggestion
-    assumes = f"{suggestion.assumes}, and `{key}` names the node"
-    return replace(suggestion, assumes=assumes, fields={**suggestion.fields, "node": key})
+    key = following.likely_node_key() if following.without_node else None
+    if following.without_node and key is None:
+        return None
+    assumes = f"{suggestion.assumes}, and {_as_node(key)}" if key else suggestion.assumes
+    if any(map(sentences.has_value, suggestion.words)):
+        nodes = [key] if key else [column.source for column in following.nodes.columns]
+        lines = sentences.declarations(suggestion.words, nodes)
+        can_use_rules = lines and not (reading.options.fields or reading.options.words)
+        return Suggestion(assumes, declarations=tuple(lines)) if can_use_rules else None
+    return replace(suggestion, assumes=assumes, fields={**suggestion.fields, "node": key}) if key else suggestion
 
 
 def _weighed_report(reading: Reading) -> TraceReport:
@@ -381,7 +399,8 @@ def _weighed_result(result: TraceResult, reading: Reading, by_lines: Mapping[str
         findings.append(finding)
         suggestions += filter(None, [suggestion])
     result = _without_idle_clocks(_with_reading(replace(result, findings=tuple(findings)), recognition))
-    suggestions += filter(None, [_first_step(recognition)])
+    if result.outcome is TraceOutcome.UNKNOWN and not suggestions and (step := _first_step(recognition)):
+        suggestions += filter(None, [_workable(step, reading)])
     if result.outcome is TraceOutcome.UNKNOWN and suggestions:
         return with_suggestion(result, suggestions[0], reading.files, reading.options)
     return result

@@ -10,6 +10,8 @@ from dscheck.traces.logs.syntax.files.sources import NamedText
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult, Unreadable
 
+RULE_FILE = "locks.dsc"
+
 
 @record
 class Suggestion:
@@ -17,6 +19,7 @@ class Suggestion:
 
     Attributes:
         assumes: a clause that must be true for the options to be right, such as "`GRANT` acquires a lock".
+        declarations: the lines of a rule file, which the user must save first.
     """
 
     assumes: str
@@ -25,6 +28,7 @@ class Suggestion:
     words: Mapping[str, str] = field(default_factory=dict)
     is_in_order: bool = False
     lease: str | None = None
+    declarations: tuple[str, ...] = ()
 
     def applied_to(self, options: VerifyOptions) -> VerifyOptions:
         """Return the options with these added."""
@@ -34,6 +38,7 @@ class Suggestion:
             fields={**options.fields, **self.fields},
             words={**options.words, **self.words},
             lease=self.lease or options.lease,
+            rules=RULE_FILE if self.declarations else options.rules,
             reading=replace(options.reading, order="total") if self.is_in_order else options.reading,
         )
 
@@ -52,6 +57,9 @@ def with_remedy(error: Unreadable, suggestion: Suggestion, files: Sequence[str],
 
 
 def _sentence(suggestion: Suggestion) -> str:
+    if suggestion.declarations:
+        lines = "\n".join(suggestion.declarations)
+        return f"If {suggestion.assumes}, save these lines as {RULE_FILE}:\n{lines}\nThen run:"
     return f"If {suggestion.assumes}, run:"
 
 
@@ -60,6 +68,7 @@ def _command(suggestion: Suggestion, files: Sequence[str], given: VerifyOptions)
     options = suggestion.applied_to(given)
     times = options.reading.times
     settings = {
+        "rules": options.rules,
         "checks": ",".join(options.checks),
         "fields": options.fields,
         "words": options.words,

@@ -18,7 +18,7 @@ from dscheck.traces.logs.plain.records import Record
 from dscheck.traces.logs.plain.survey import Column, Stated, Survey
 from dscheck.traces.logs.plain.times import are_interleaved, counts_ticks, never_falls, time_column
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic, origin, translated
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT
 from dscheck.traces.logs.syntax.writer_labels import normalized
 
 _MAX_UNREAD_NAMES = 3
@@ -131,7 +131,16 @@ class Recognition:
         columns = (self.survey.columns[key] for key in self.survey.keys)
         usable = [one for one in columns if one not in read and one.covers(rows) and one.is_scalar_at(rows)]
         varying = [column for column in usable if len(column.names_at(rows)) > 1 and column.key != "level"]
-        return min(varying, key=lambda column: len(column.names_at(rows))).source if varying else None
+        if varying:
+            return min(varying, key=lambda column: len(column.names_at(rows))).source
+        return LOGGER if self._has_several_loggers(rows) else None
+
+    def _has_several_loggers(self, rows: Sequence[int]) -> bool:
+        """Return whether these lines have names such as `[worker-1]`. A bare word may just begin the message."""
+        loggers, texts = (self.survey.columns.get(key) for key in (LOGGER, TEXT))
+        if loggers is None or texts is None or not loggers.covers(rows) or len(loggers.names_at(rows)) < 2:
+            return False
+        return not any(texts.values.get(row, "").startswith(str(loggers.values[row])) for row in rows)
 
     def likely_event_key(self) -> str | None:
         """Return a key outside the vocabulary that has at least two names of it, if no topic is read."""
