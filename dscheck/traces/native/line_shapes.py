@@ -88,10 +88,12 @@ class FreeText:
         return out.tobytes()
 
 
-def count_words(library: ctypes.CDLL, text: Bytes, starts: Numbers, words: Iterable[str]) -> dict[str, Bytes]:
+def count_words(library: ctypes.CDLL | None, text: Bytes, starts: Numbers, words: Iterable[str]) -> dict[str, Bytes]:
     """Return how often each line of a text may have each word, up to 2. Case is ignored; a short word gets 2."""
     lines = len(starts) - 1
     found = dict.fromkeys(words, np.full(lines, 2, np.uint8))
+    if library is None:
+        return found
     counted = [word for word in found if len(word) >= MIN_COUNTED_WORD]
     table = np.array([word.encode().lower() + b"\0" for word in counted], bytes)
     counts = np.zeros((len(counted), lines), np.uint8)

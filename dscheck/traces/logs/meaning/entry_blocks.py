@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import repeat
-from typing import Any
+from typing import Any, NamedTuple
 
 from dscheck.traces.events.arrays import Bytes, Marks, Numbers, np
 from dscheck.traces.logs.meaning.detection.writers import Writer
@@ -19,25 +19,39 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import STACK_PHRASES, TIM
 from dscheck.traces.logs.syntax.shapes import Shape, word_counts
 from dscheck.traces.logs.syntax.signals import LOSS_WORDS, reports_lost_lines
 
-Planned = Sequence[tuple[Shape, ShapePlan]]
+_PHRASES = ("message repeated", *STACK_PHRASES)
+ABOUT_OTHER_LINES = (*_PHRASES, *LOSS_WORDS)
 _Cut = Callable[[ShapePlan, Shape], list[Any]]  # gives a value for each line of a shape
 _NO_PLAN = -1
+
+
+class PlannedLines(NamedTuple):
+    """What an `EntryBlock` is made from.
+
+    Attributes:
+        planned: some shapes of the block with their plans; at least one.
+        word_counts: those of the lines, for `ABOUT_OTHER_LINES` and all words that the caller will ask for.
+        prefers_preamble: as for `LogEntry.level`.
+    """
+
+    block: LineBlock
+    planned: Sequence[tuple[Shape, ShapePlan]]
+    word_counts: Mapping[str, Bytes]
+    prefers_preamble: bool
 
 
 class EntryBlock:
     """Consecutive lines of a log. The methods take the indices of lines that are not irregular, in rising order.
 
-    Args:
-        planned: some shapes with their plans; at least one.
-        prefers_preamble: as for `LogEntry.level`.
-
     Attributes:
         texts: for each line, the text in which templates are searched.
+        words_in_lines: see `PlannedLines.word_counts`.
         irregular: the indices of the lines that must be read one by one. A caller may add more.
         is_prose: as for a `LogEntry`. The lines of a less frequent style are irregular.
     """
 
-    def __init__(self, block: LineBlock, planned: Planned, *, prefers_preamble: bool) -> None:
+    def __init__(self, lines: PlannedLines) -> None:
+        block, planned, self.words_in_lines, prefers_preamble = lines
         sizes: Counter[tuple[bool, str]] = Counter()
         for shape, plan in planned:
             sizes[self._style_of(plan.entry)] += len(shape.indices)
@@ -52,7 +66,9 @@ class EntryBlock:
         for number, (shape, _) in enumerate(self._planned):
             self._plan_of[shape.indices] = number
             self._row_of[shape.indices] = np.arange(len(shape.indices))
-        self._has_whole_lines = all(one.parts["text"] is one.entry.text and not one.has_envelope for _, one in planned)
+        self._has_whole_lines = all(
+            one.entry.texts[0] is one.entry.text and not one.envelope_size for _, one in planned
+        )
         self.texts = self.lines if self._has_whole_lines else self._column(np.arange(block.line_count), _texts, "")
         unusual = [*np.flatnonzero(self._plan_of == _NO_PLAN).tolist(), *self.about_other_lines()]
         # An unusual line may continue or repeat the one before it, also in the next block.
@@ -68,21 +84,16 @@ class EntryBlock:
 
     def about_other_lines(self) -> Iterator[int]:
         """Yield the lines whose free text may report lost or repeated lines, or belong to a stack trace."""
-        phrases = ("message repeated", *STACK_PHRASES)
-        counts = self.words_in_lines((*phrases, *LOSS_WORDS))
-        for phrase in phrases:
+        counts = self.words_in_lines
+        for phrase in _PHRASES:
             yield from np.flatnonzero(counts[phrase]).tolist()
         with_loss_word = np.flatnonzero(np.any([counts[word] for word in LOSS_WORDS], axis=0)).tolist()
         yield from (at for at in with_loss_word if reports_lost_lines(self.lines[at].lower()))
 
-    def words_in_lines(self, words: Iterable[str]) -> dict[str, Bytes]:
-        """Return `word_counts` for the lines."""
-        return word_counts(self._block.data, words)
-
-    def words_in_texts(self, words: Iterable[str]) -> dict[str, Bytes]:
-        """Return `word_counts` for the texts."""
+    def words_in_texts(self, words: Iterable[str]) -> Mapping[str, Bytes]:
+        """Like `words_in_lines`, for the texts."""
         if self._has_whole_lines:
-            return self.words_in_lines(words)
+            return self.words_in_lines
         return word_counts("\0".join((*self.texts, "")).encode(errors="surrogatepass"), words, "\0")
 
     def show_examples(self, indices: Numbers, reader: Hashable) -> None:
@@ -205,7 +216,7 @@ class EntryBlock:
 
 
 def _texts(plan: ShapePlan, shape: Shape) -> list[str]:
-    return plan.copied("text", shape)
+    return plan.copied("text", shape) if plan.parts else [""] * len(shape.indices)
 
 
 def _rows(plan: ShapePlan, group: str, shape: Shape) -> list[tuple[Any, ...]]:
@@ -220,6 +231,8 @@ def _members(plan: ShapePlan, group: str, shape: Shape) -> list[dict[str, Any]]:
 
 def _writers(plan: ShapePlan, shape: Shape) -> list[Writer]:
     keys = plan.keys(WRITER)
+    if len(keys) == 1:  # the usual case, which needs no tuple for each line
+        names = plan.copied((WRITER, keys[0]), shape)
+        return list(map({name: ((keys[0], name),) for name in set(names)}.__getitem__, names))
     rows = _rows(plan, WRITER, shape)
-    writers = {row: tuple(zip(keys, row, strict=True)) for row in set(rows)}
-    return list(map(writers.__getitem__, rows))
+    return list(map({row: tuple(zip(keys, row, strict=True)) for row in set(rows)}.__getitem__, rows))

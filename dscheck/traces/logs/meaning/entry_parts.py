@@ -7,6 +7,7 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.logs.meaning.entries import ORDER_KEYS, EntryReader, LogEntry
 from dscheck.traces.logs.meaning.node_logs import process_id
 from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, WRITER, Parts, ShapePlan
+from dscheck.traces.logs.meaning.thresholds import NEVER, fast_path
 from dscheck.traces.logs.syntax.fields import is_valid
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -37,7 +38,8 @@ class EntryParts:
     def __init__(self, *, has_spec: bool = False) -> None:
         skipped = SkippedLines("", permitted=True)
         skipped.has_spec = has_spec
-        self._reader = EntryReader(Source("", []), None, ReadOptions(), skipped)
+        with fast_path(NEVER):  # The lines of experiments never repeat.
+            self._reader = EntryReader(Source("", []), None, ReadOptions(), skipped)
 
     def __call__(self, data: bytes) -> tuple[LogEntry, Parts] | None:
         """Return the entry of a line with its parts, or None unless the line is complete and has one reading."""
@@ -50,7 +52,7 @@ class EntryParts:
         if entry is None or entry.has_damaged_fields or entry.record.conflicts or _has_rival_times(entry):
             return None
         parts: Parts = {
-            "texts": len(entry.texts),
+            "has one text": len(entry.texts) == 1,
             "text": entry.texts[0],
             "message": entry.message(),
             "level": entry.level(),
@@ -77,9 +79,9 @@ def corrected_times(plan: ShapePlan, name: Hashable, shape: Shape) -> list[Any]:
     return [one if one == own and ":60" not in own else time_of_writing(one, own) for one, own in pairs]
 
 
-def _order_keys(native: Mapping[str, Any]) -> list[str]:
+def _order_keys(native: Mapping[str, Any]) -> str:
     """Return the native fields that may order events. That depends on their values, as in `seq=4` and `seq=first`."""
-    return sorted(key for key in ORDER_KEYS.intersection(native) if is_valid(key, native[key]))
+    return " ".join(key for key in sorted(ORDER_KEYS) if key in native and is_valid(key, native[key]))
 
 
 def _stands_alone(line: str, text: str, envelope: Mapping[str, Any]) -> bool:

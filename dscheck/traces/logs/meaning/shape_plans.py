@@ -10,11 +10,12 @@ level. So the first word of that slot joins the shape, and the experiment is rep
 
 import json
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import Any, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.traces.events.arrays import np
+from dscheck.traces.events.arrays import Bytes, Marks, np
 from dscheck.traces.logs.meaning.entries import LogEntry
 from dscheck.traces.logs.meaning.slot_trials import SLOT, Texts, filled, markers, position_of, trials
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
@@ -36,6 +37,7 @@ _AFTER_TIME = lazy_pattern(r":\d\d(?:[.,]\d+)? ?[A-Z]*(?:[+-][\d:]*| )0?\Z")  # 
 _IN_ESCAPE = lazy_pattern(r"(?:#0?|\\(?:[xuU][\da-fA-F]{0,7})?)\Z")
 _REST_OF_KEY = lazy_pattern(r"""[\w.@/\[\]-]*+(?: ?=|\\*["']\s*:)""")
 _WORD_BEFORE = lazy_pattern(r"([A-Za-z]+)\W*\Z")
+_CONSTANTS = {None: b"null", True: b"true", False: b"false"}
 _CONTEXT = 30  # characters before a value
 _MIN_LINES = 3  # of a shape in a block; fewer are faster to read one by one
 MAX_SHAPES = 2000  # that are remembered
@@ -65,14 +67,14 @@ class ShapePlan:
     Attributes:
         entry: that of one line, with markers for its free text.
         parts: its parts.
-        has_envelope: the lines have more than the text of their entries, such as the name of a container.
+        envelope_size: the characters of that line beside its entry's text, such as the name of a container.
         shown_to: those who have seen one of the lines through the general reader. The plan's user maintains it.
     """
 
     def __init__(self, entry: LogEntry, parts: Parts, copies: Mapping[Hashable, _Copy], line: bytes) -> None:
         self.entry = entry
         self.parts = parts
-        self.has_envelope = line.decode() != entry.text
+        self.envelope_size = len(line.decode()) - len(entry.text)
         self.shown_to: set[Hashable] = set()
         self._copies = copies
 
@@ -93,9 +95,7 @@ class ShapePlan:
         rows = np.empty((len(shape.indices), len(text) + 1), np.uint8)
         rows[:] = np.frombuffer(text + (b"\0" if is_text else b","), np.uint8)
         rows[:, positions] = shape.matrix[:, columns]
-        slots = [slot.start() for slot in SLOT.finditer(text)]
-        data = shape.free_text.filled(rows, slots, shape.indices) if shape.free_text and slots else rows.tobytes()
-        joined = data[:-1].decode(errors="surrogatepass")
+        joined = _joined(shape, rows, text)[:-1].decode(errors="surrogatepass")
         if is_text:
             return list(joined.split("\0"))
         decoded = object_or_none(f'{{"all":[{joined}]}}')
@@ -119,11 +119,37 @@ class ShapePlans:
         self._parse = parse
         self._counts: Counter[bytes] = Counter()
         self._known: dict[bytes, ShapePlan | _Narrowing | None] = {}  # None if the lines must be read one by one
+        self._of_unread: dict[bytes, ShapePlan | None] = {}
 
-    def of(self, block: LineBlock) -> list[tuple[Shape, ShapePlan]]:
-        """Return the shapes of a block that have a plan, with slots for their free text."""
-        shapes = shapes_in(block, self.min_lines, cuts_free_text=True)
-        return [pair for shape in shapes for pair in self.planned(shape)]
+    def of(self, block: LineBlock, is_read: Marks | None = None) -> list[tuple[Shape, ShapePlan]]:
+        """Return the shapes of a block that have a plan, with slots for their free text.
+
+        Args:
+            is_read: which lines the caller does not merely count. A shape without any needs no experiments, which
+                take longer than reading a thousand lines.
+        """
+        planned = []
+        for shape in shapes_in(block, self.min_lines, cuts_free_text=True):
+            plan = None if is_read is None or is_read[shape.indices].any() else self._without_parts(shape)
+            planned += [(shape, plan)] if plan else self.planned(shape)
+        return planned
+
+    def _without_parts(self, shape: Shape) -> ShapePlan | None:
+        """Return a plan that only says that the lines of a shape are whole entries, or None if they may not be."""
+        if shape.masked not in self._of_unread:
+            if len(self._of_unread) >= MAX_SHAPES:
+                self._of_unread.clear()
+            first = shape.only(np.arange(1))
+            with_slots = first.matrix.tobytes()
+            plans = []
+            for line in (filled(with_slots, markers(with_slots)), _joined(first, first.matrix, with_slots)):
+                found = self._parse(line)
+                plans.append(found and ShapePlan(found[0], {}, {}, line))
+            marked, own = plans
+            # Free text in an envelope may be what marks a part of a long line, as in `stdout P`.
+            has_fixed_envelope = marked and own and marked.envelope_size == own.envelope_size
+            self._of_unread[shape.masked] = marked if has_fixed_envelope else None
+        return self._of_unread[shape.masked]
 
     def planned(self, shape: Shape) -> Iterator[tuple[Shape, ShapePlan]]:
         """Yield a shape with its plan, or the narrower shapes that have one. Learn those that are frequent by now."""
@@ -168,10 +194,13 @@ class _Experiment:
         if slots := self._deciding_slots([name for _, name in entry.writer]):
             return _Narrowing(slots=list(map(position_of, slots)))
         self._copies = {name: _Copy(text, [], []) for name, text in self._spelled.items() if SLOT.search(text)}
-        if pinned := [column for value in self._values if not self._add_copies(value) for column in value]:
+        for neighbours in _adjacent(self._values):
+            if not self._add_copies([column for value in neighbours for column in value]):
+                pinned += [column for value in neighbours if not self._add_copies(value) for column in value]
+        if pinned:
             return _Narrowing(columns=pinned)
         has_separator = any(b"\0" in copy.text for copy in self._copies.values())
-        if has_separator or not self._predicts(_changed(line, self._values, _TO_ONES), self._markers):
+        if has_separator or not self._predicts(_changed(line, chain(*self._values), _TO_ONES), self._markers):
             return None
         return ShapePlan(entry, self._parts, self._copies, filled(line, self._markers))
 
@@ -191,13 +220,14 @@ class _Experiment:
                 return [slot for slot in texts if not self._predicts(self._line, alone[slot])] or list(texts)
         return []
 
-    def _add_copies(self, value: range) -> bool:
-        """Find the parts that copy a value. Return False if it has any other effect."""
+    def _add_copies(self, value: Sequence[int]) -> bool:
+        """Find the parts that copy all the columns of a value. Return False if it has any other effect."""
         line = self._line
-        changed = _changed(line, [value], _TO_NINES)
+        changed = _changed(line, value, _TO_NINES)
         found = self._parse(filled(changed, self._markers))
         if found is None or list(found[1]) != list(self._spelled):
             return False
+        copied = {}
         for name, after in self._with_slots(found[1], changed).items():
             before = self._spelled[name]
             if after == before:
@@ -208,7 +238,9 @@ class _Experiment:
             columns = list(value) * (len(positions) // len(value))
             if [(before[at], after[at]) for at in positions] != [(line[at], changed[at]) for at in columns]:
                 return False
-            copy = self._copies.setdefault(name, _Copy(before, [], []))
+            copied[name] = positions, columns
+        for name, (positions, columns) in copied.items():
+            copy = self._copies.setdefault(name, _Copy(self._spelled[name], [], []))
             copy.positions.extend(positions)
             copy.columns.extend(columns)
         return True
@@ -230,6 +262,12 @@ class _Experiment:
         return True
 
 
+def _joined(shape: Shape, rows: Bytes, model: bytes) -> bytes:
+    """Join a row for each line of a shape, with its free text in the slots that all rows share with `model`."""
+    slots = [slot.start() for slot in SLOT.finditer(model)]
+    return shape.free_text.filled(rows, slots, shape.indices) if shape.free_text and slots else rows.tobytes()
+
+
 def _may_decide_reading(line: bytes, value: range) -> bool:
     """Return whether a value is in a key or an escape, or may be an offset, a year or the flag in `is_leader=1`."""
     text = line.decode("latin-1")
@@ -241,10 +279,20 @@ def _may_decide_reading(line: bytes, value: range) -> bool:
     )
 
 
-def _changed(line: bytes, values: list[range], table: bytes) -> bytes:
-    changed = bytearray(line)
+def _adjacent(values: list[range]) -> list[list[range]]:
+    """Group the values that only one byte separates. One experiment mostly suffices for these, as for a timestamp."""
+    groups: list[list[range]] = []
     for value in values:
-        changed[value.start : value.stop] = line[value.start : value.stop].translate(table)
+        if not groups or value.start > groups[-1][-1].stop + 1:
+            groups.append([])
+        groups[-1].append(value)
+    return groups
+
+
+def _changed(line: bytes, columns: Iterable[int], table: bytes) -> bytes:
+    changed = bytearray(line)
+    for column in columns:
+        changed[column] = table[line[column]]
     return bytes(changed)
 
 
@@ -252,6 +300,8 @@ def _spelled(part: Any, line: bytes) -> bytes:
     """Return a string as it is, and anything else as JSON. A fraction keeps the zeros that it has in the line."""
     if isinstance(part, str):
         return part.encode(errors="surrogatepass")
+    if part is None or isinstance(part, bool):  # These are frequent, and much faster without the encoder.
+        return _CONSTANTS[part]
     if isinstance(part, float):
         written = (number for number in _FLOAT.findall(line.decode()) if float(number) == part)
         return str(next(written, json.dumps(part))).encode()

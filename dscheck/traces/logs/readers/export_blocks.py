@@ -8,7 +8,7 @@ from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.logs.meaning.detection.log_fields import native_record
 from dscheck.traces.logs.meaning.detection.writers import Writer
 from dscheck.traces.logs.meaning.entries import LogEntry, layout_of_keys, level_in, names_writer
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, Planned
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, PlannedLines
 from dscheck.traces.logs.meaning.entry_parts import WRITTEN_TIME
 from dscheck.traces.logs.meaning.shape_plans import ShapePlan
 from dscheck.traces.logs.readers.exports.collectors import Export
@@ -44,7 +44,7 @@ def suits_export(plan: ShapePlan) -> bool:
     entry = plan.entry
     # The pairs in a message name its writer only if nothing else does.
     may_name_writer = entry.inner is not None and any(map(names_writer, entry.inner[1]))
-    if plan.has_envelope or may_name_writer or entry.layout.is_of_pod:
+    if plan.envelope_size or may_name_writer or entry.layout.is_of_pod:
         return False
     if entry.is_prose:
         return entry.time_key in ("", TIME)
@@ -61,20 +61,11 @@ class ExportBlock(EntryBlock):
     """Consecutive records, oldest first. Their line numbers may have any order.
 
     Args:
-        payloads: the result of `payloads_of(records)`.
-        planned: shapes of the payloads, whose plans suit an export.
+        lines: `payloads_of(records)`, with the plans that suit an export.
     """
 
-    def __init__(
-        self,
-        payloads: LineBlock,
-        planned: Planned,
-        export: Export,
-        records: Sequence[Record],
-        *,
-        prefers_preamble: bool,
-    ) -> None:
-        super().__init__(payloads, planned, prefers_preamble=prefers_preamble)
+    def __init__(self, lines: PlannedLines, export: Export, records: Sequence[Record]) -> None:
+        super().__init__(lines)
         self._export = export
         self._records = records
         if not self.is_prose and self._time_key == TIME:  # Only a time that `_dated_text` has added is final.

@@ -104,11 +104,9 @@ def shapes_in(block: LineBlock, min_lines: int, *, cuts_free_text: bool = False)
 
 
 def word_counts(data: bytes, words: Iterable[str], line_end: str = "\n") -> dict[str, Bytes]:
-    """Return an upper bound, of at most 2, on how often each line has each word. It needs the C runtime."""
-    library = native_library()
-    assert library is not None  # Only lines with a shape are searched.
+    """Return an upper bound, of at most 2, on how often each line has each word."""
     text = np.frombuffer(data, np.uint8)
-    return count_words(library, text, _line_starts(text, line_end), words)
+    return count_words(native_library(), text, _line_starts(text, line_end), words)
 
 
 def _line_starts(text: Bytes, line_end: str = "\n") -> Numbers:

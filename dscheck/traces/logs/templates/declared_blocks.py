@@ -83,7 +83,8 @@ def special_events(block: EntryBlock, found: Matches, reported_actions: Sequence
 
 def start_up_lines(block: EntryBlock) -> list[int]:
     """Return the regular lines such as `Starting server`."""
-    indices = block.regular(np.flatnonzero(np.any([*block.words_in_texts(START_UP.keywords).values()], axis=0)))
+    counts = block.words_in_texts(START_UP.keywords)
+    indices = block.regular(np.flatnonzero(np.any([counts[word] for word in START_UP.keywords], axis=0)))
     messages = map(message_text, block.records(indices))
     return [at for at, message in zip(indices.tolist(), messages, strict=True) if START_UP.search(message)]
 

@@ -21,7 +21,7 @@ from dscheck.traces.logs.meaning.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.logs.meaning.detection.node_keys import NODE_KEYS
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, Writer
 from dscheck.traces.logs.meaning.entries import LogEntry, Selection, all_lines
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, Planned
+from dscheck.traces.logs.meaning.entry_blocks import ABOUT_OTHER_LINES, EntryBlock, PlannedLines
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.node_logs import NodeLogs
@@ -34,7 +34,8 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TEXT
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
-from dscheck.traces.logs.syntax.signals import repeats_previous_line
+from dscheck.traces.logs.syntax.shapes import word_counts
+from dscheck.traces.logs.syntax.signals import START_UP, repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.syntax.writer_labels import normalized
 from dscheck.traces.logs.templates.declared_blocks import (
@@ -143,7 +144,7 @@ class Extraction:
         needs = self.needs
         skipped = self.skipped
         matcher = self._matcher
-        parses_all = needs.ends or self._has_fields or self._reads_all()
+        parses_all = self._parses_all()
         previous: Sequence[str] = ()
         for line in self.reader.lines(partial(self._selected, wanted=select)):
             number, envelope, text, _, _ = line
@@ -177,12 +178,13 @@ class Extraction:
                     self._doubt_repeats(number, (*previous, *names) if repeats_previous_line(text) else names)
             previous = names
 
-    def _reads_all(self) -> bool:
+    def _parses_all(self) -> bool:
         """Return whether a line may matter without the words of a template."""
         needs = self.needs
         reader = self.reader
-        may_date_any = (reader.has_mapping or reader.has_stated_layout) and (needs.order or needs.ends)
-        return needs.all_lines or not self._templates or reader.has_stated_text or may_date_any
+        may_date_any = (reader.has_mapping or reader.has_stated_layout) and needs.order
+        reads_all = needs.all_lines or not self._templates or reader.has_stated_text
+        return reads_all or may_date_any or needs.ends or self._has_fields
 
     def _doubt_repeats(self, line: int, names: Iterable[str]) -> None:
         for name in names:
@@ -356,12 +358,11 @@ class Extraction:
             numbers = [record.line for record in batch]
             self.printed.listed.extend(numbers)
             self.table.flush()
-            payloads = payloads_of(batch)
-            planned = self._planned(payloads, suits_export)
-            if not planned:
+            payloads = self._planned(payloads_of(batch), suits_export)
+            if payloads is None:
                 yield from batch
                 continue
-            block = ExportBlock(payloads, planned, export, batch, prefers_preamble=self.needs.names_level)
+            block = ExportBlock(payloads, export, batch)
             self._watch_labels(block)
             printed = range(len(batch)) if self._has_fields else ()  # An export is not read a second time.
             yield from (batch[at] for at, _ in self._read_block(block, printed))
@@ -389,17 +390,20 @@ class Extraction:
         if self._needs_entries():
             return None
         go = self.reader.go
-        planned = self._planned(block, lambda plan: not (go.times and plan.has_envelope))
-        if not planned:
+        lines = self._planned(block, lambda plan: not (go.times and plan.envelope_size))
+        if lines is None:
             return None
-        if go.times:
-            return GoBlock(block, planned, go, prefers_preamble=self.needs.names_level)
-        return EntryBlock(block, planned, prefers_preamble=self.needs.names_level)
+        return GoBlock(lines, go) if go.times else EntryBlock(lines)
 
-    def _planned(self, block: LineBlock, suits_envelope: Callable[[ShapePlan], bool]) -> Planned:
-        """Return the shapes of a block that can be read as columns."""
-        found = self._plans.of(block)
-        return [(shape, plan) for shape, plan in found if self._suits_columns(plan.entry) and suits_envelope(plan)]
+    def _planned(self, block: LineBlock, suits_envelope: Callable[[ShapePlan], bool]) -> PlannedLines | None:
+        """Return a block with those of its shapes that can be read as columns, if there are any."""
+        matcher = self._matcher
+        start_up_words = START_UP.keywords if self._has_fields else ()
+        counts = word_counts(block.data, (*matcher.words, *start_up_words, *ABOUT_OTHER_LINES))
+        reads_others = self._parses_all() or self.needs.order or matcher.phrases.templates
+        found = self._plans.of(block, None if reads_others else matcher.may_match(counts, block.line_count))
+        planned = [(shape, plan) for shape, plan in found if self._suits_columns(plan.entry) and suits_envelope(plan)]
+        return PlannedLines(block, planned, counts, self.needs.names_level) if planned else None
 
     def _suits_columns(self, entry: LogEntry) -> bool:
         """Return whether the columns of a block have all that `add` would use of an entry."""

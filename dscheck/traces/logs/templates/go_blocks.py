@@ -6,18 +6,17 @@ from typing import Any
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.logs.go_tests.output import GoOutput
 from dscheck.traces.logs.meaning.entries import LogEntry
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, Planned
-from dscheck.traces.logs.syntax.files.sources import LineBlock
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, PlannedLines
 from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
 
 
 class GoBlock(EntryBlock):
     """What the tests have printed, with the times and the members of Go's records."""
 
-    def __init__(self, block: LineBlock, planned: Planned, go: GoOutput, *, prefers_preamble: bool) -> None:
-        super().__init__(block, planned, prefers_preamble=prefers_preamble)
+    def __init__(self, lines: PlannedLines, go: GoOutput) -> None:
+        super().__init__(lines)
         self._go = go
-        self._record_times = list(map(go.time_at, block.numbers))
+        self._record_times = list(map(go.time_at, lines.block.numbers))
         self.irregular.update(at for at in self.undated().tolist() if not self._record_times[at])
 
     def _style_of(self, entry: LogEntry) -> tuple[bool, str]:

@@ -5,7 +5,7 @@ import re
 from collections import Counter
 from collections.abc import Collection, Sequence
 from decimal import Decimal
-from itertools import count
+from itertools import count, filterfalse
 from typing import Any
 
 from dscheck.traces.events.arrays import Numbers, np
@@ -61,8 +61,8 @@ class Values(dict[str | None, int]):
         return code
 
     def codes_of(self, texts: Sequence[str | None]) -> Numbers:
-        """Look up many texts. The result is the same as that of one lookup after the other."""
-        new = [text for text in dict.fromkeys(texts) if text is not None and text not in self]
+        """Look up many texts. Unless one may be respelled, the new ones are numbered all at once."""
+        new = list(filter(None, filterfalse(self.__contains__, dict.fromkeys(texts))))
         if not _may_be_respelled("\n".join(new)):
             self.update(zip(new, count(len(self.texts))))
             self.texts += new

@@ -6,11 +6,12 @@ import re
 
 import pytest
 
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
+from dscheck.traces.logs.meaning.entry_blocks import ABOUT_OTHER_LINES, EntryBlock, PlannedLines
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.shape_plans import ShapePlans
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
 from dscheck.traces.logs.syntax.files.sources import LineBlock
+from dscheck.traces.logs.syntax.shapes import word_counts
 from tests.support.fixtures.sweeps import further_seeds
 
 # `~` stands for some words, and `^` for one.
@@ -84,9 +85,10 @@ def compare(lines):
         plans = ShapePlans(parse)
     plans.min_lines = 4
     planned = plans.of(block)
+    counts = word_counts(block.data, ABOUT_OTHER_LINES)
     for shape, plan in planned:
         columns = {name: plan.copied(name, shape) for name in plan.parts}
-        about_others = set(EntryBlock(block, [(shape, plan)], prefers_preamble=False).about_other_lines())
+        about_others = set(EntryBlock(PlannedLines(block, [(shape, plan)], counts, False)).about_other_lines())
         for row, index in enumerate(shape.indices.tolist()):
             found = parse(lines[index].encode())
             if found is None:

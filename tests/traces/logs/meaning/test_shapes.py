@@ -124,6 +124,14 @@ def test_columns_lose_nothing_of_an_entry(line, rules, tmp_path):
     assert seen_by_rules(path, ALL_RULES[rules], EARLY) == seen_by_rules(path, ALL_RULES[rules], NEVER)
 
 
+def test_event_that_a_runtime_has_split_is_found_among_unread_lines(tmp_path):
+    parts = [*["F worker is idle"] * 12, "P worker took lo", "F ck row7 now", *["F worker is idle"] * 12]
+    path = tmp_path / "all.log"
+    path.write_text("".join(f"2026-03-14T10:00:01.123456789Z stdout {part}\n" for part in parts), "utf-8")
+    rules = 'event took = "took lock {id}"\nrule r: forall a in took: a.id != "row7"'
+    assert seen_by_rules(path, rules, EARLY) == seen_by_rules(path, rules, NEVER)
+
+
 @pytest.mark.second_tier
 @pytest.mark.parametrize("envelope", ENVELOPES[1:], ids=["bare", "compose", "cri", "docker"])
 @pytest.mark.parametrize("layout", [LAYOUTS[0], LAYOUTS[2]], ids=["json", "logfmt"])

@@ -1,5 +1,6 @@
 """Finds the level and the message in a line of text, behind its time, host, thread and logger."""
 
+from functools import lru_cache
 from typing import NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -53,6 +54,7 @@ class Preamble(NamedTuple):
     end: int
 
 
+@lru_cache(maxsize=1)  # It is asked for the level of a line, and then for its message.
 def preamble_of(line: str, time: str | None) -> Preamble:
     """Examine the start of a line whose timestamp is known.
 

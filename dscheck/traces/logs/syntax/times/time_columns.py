@@ -83,7 +83,7 @@ def _fractional_unix_times(values: Sequence[Any]) -> tuple[Numbers, Numbers] | N
 def runs_of_minutes(values: Sequence[Any]) -> tuple[Marks, Numbers]:
     """Return whether each value differs from the previous one only in its seconds, and its seconds in nanoseconds."""
     continues = np.zeros(len(values), bool)
-    texts = [value if value.__class__ is str else "" for value in values]
+    texts = values if set(map(type, values)) == {str} else [value if type(value) is str else "" for value in values]
     longest = max(texts, key=len, default="")
     found = _SECONDS.search(longest)
     if found is None or len(longest) > _MAX_LENGTH or not "".join(texts).isascii():
