@@ -265,10 +265,15 @@ def checked_values(name: str, values: Iterable[Any]) -> list[Any] | None:
         return None
 
 
+def stay_texts(name: str, example: str, converted: Any) -> bool:
+    """Return whether the conversion for a field changes none of the texts that differ from one only in their data."""
+    return bool(converted == example and (name in _NAMES or ":" in example))
+
+
 def typed_column(name: str, texts: list[str], *, written_as_text: bool) -> list[Any]:
     """Like `typed`, for texts that differ only in their numbers and ids."""
     first = typed(name, texts[0], written_as_text=written_as_text)
-    if first == texts[0] and (name in _NAMES or ":" in first):
+    if stay_texts(name, texts[0], first):
         return texts
     if written_as_text and name in ("vc", "vv") and isinstance(first, dict) and set(map(type, first.values())) == _INT:
         clocks: list[Any] = fast_decode()(f"[{','.join(texts)}]")

@@ -30,7 +30,7 @@ from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.rules import Rule
 from dscheck.traces.logs.meaning.node_logs import process_id
 from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, ShapePlan
-from dscheck.traces.logs.syntax.fields import FIELDS, checked_values, typed, typed_column
+from dscheck.traces.logs.syntax.fields import FIELDS, checked_values, stay_texts, typed, typed_column
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, PID, TIME, LogRecord
 from dscheck.traces.logs.syntax.shapes import Shape
 from dscheck.traces.logs.syntax.writer_labels import normalized
@@ -231,6 +231,8 @@ def _by_rule(rule: Rule, key: str, logged: Mapping[str, Any]) -> _Conversion:
     def convert(values: list[Any]) -> list[Any]:
         if isinstance(values[0], dict | list):
             return list(map(converted, values))
+        if isinstance(values[0], str) and stay_texts(rule.name, values[0], converted(values[0])):
+            return values
         known = {value: converted(value) for value in dict.fromkeys(values)}
         return list(map(known.__getitem__, values))
 
