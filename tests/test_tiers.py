@@ -34,7 +34,8 @@ def test_server(): pytest.skip("no server")
 
 def selections(script: str) -> list[str]:
     """Return the arguments, from `-m` on, of each pytest command in a script."""
-    return re.findall(r"""pytest\S* (?:-[^m]\S* (?:auto )?)*(-m .*)""", (ROOT / script).read_text("utf-8"))
+    text = (ROOT / script).read_text("utf-8").replace("\\\n", "")
+    return re.findall(r"(?m)^[^#\n]*pytest.* (-m .*)", text)
 
 
 def selects(arguments: str, function: str, marks: frozenset[str]) -> bool:

@@ -79,10 +79,11 @@ def check_lines(lines: Lines | tuple[str, ...], *, invariants: bool) -> TraceFin
 
 @pytest.mark.slow
 @needs_corpus
-def test_the_whole_log_is_a_behaviour() -> None:
-    found = check_lines(recorded_lines(), invariants=True)
+@pytest.mark.parametrize("length", [ENOUGH, 4888], ids=["beginning", "whole"])
+def test_the_log_is_a_behaviour(length: int) -> None:
+    found = check_lines(recorded_lines()[:length], invariants=True)
     assert found.outcome is TraceOutcome.ACCEPTED, found.reason
-    assert found.counts == {"events": 4888, "steps": 4888, "explained": 4888, "explanations": 1}
+    assert found.counts == {"events": length, "steps": length, "explained": length, "explanations": 1}
 
 
 def line_at(lines: Lines, number: int, name: str) -> dict[str, Any]:

@@ -49,7 +49,7 @@ def test_bug_is_found(run_file, monkeypatch):
 
 
 @needs_linux
-@pytest.mark.slow
+@pytest.mark.exempt(reason="runs a program under every kind of fault, which takes minutes")
 def test_table_agrees_with_its_commands(run_file, monkeypatch):
     require_namespaces()
     monkeypatch.setenv("BUG", "1")

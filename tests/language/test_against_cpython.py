@@ -53,10 +53,10 @@ def test_the_interpreter_agrees_on_every_form(failing):
 
 @needs_tlc
 @pytest.mark.slow
-@pytest.mark.parametrize("part", range(2))
-def test_tlc_agrees_on_every_form(part, tmp_path):
+@pytest.mark.parametrize(("part", "parts"), [(0, 12), (0, 2), (1, 2)])
+def test_tlc_agrees_on_every_form(part, parts, tmp_path):
     assert_confirmed(
-        cross_checked(spec_of(PLAIN_BODIES[part::2], random_inputs(part, 6), failing=False), "all", tmp_path)
+        cross_checked(spec_of(PLAIN_BODIES[part::parts], random_inputs(part, 6), failing=False), "all", tmp_path)
     )
 
 

@@ -51,10 +51,11 @@ def test_the_comparison_finds_a_difference_in_a_later_step():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(10), *further_seeds(0, 100)])
+@pytest.mark.parametrize("seeds", [range(100, 110), *further_seeds(0, 100)])
 def test_many_classes(seeds):
-    assert processes.outcomes(seeds[:20], is_plain=True)[processes.AGREES] >= 18
-    assert processes.outcomes(seeds[20:], is_plain=False)[processes.WARNED]
+    plain = len(seeds) // 5
+    assert processes.outcomes(seeds[:plain], is_plain=True)[processes.AGREES] >= 0.9 * plain
+    assert processes.outcomes(seeds[plain:], is_plain=False)[processes.WARNED]
 
 
 def test_a_sample_of_slips_is_explained():
@@ -62,9 +63,9 @@ def test_a_sample_of_slips_is_explained():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(1), *further_seeds(0, 1)])
+@pytest.mark.parametrize("seeds", [range(15), *further_seeds(0, 150)])
 def test_many_slips_are_explained(seeds):
-    assert slips.outcomes(slips.SHIPPED, 150, seeds.start)[slips.REFUSED]
+    assert slips.outcomes(slips.SHIPPED, len(seeds), seeds.start)[slips.REFUSED]
 
 
 @pytest.mark.parametrize(

@@ -32,14 +32,12 @@ def report_of(paths: list[Path], hash_seed: int, engine: str) -> str:
     return re.sub(r'"(seconds|peak_memory_bytes)": [-+.e0-9]+', r'"\1": 0', done.stdout)
 
 
-@pytest.mark.parametrize("engine", ["definition", "auto"])
-def test_hash_seeds_change_nothing(engine: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("engine", "stride"), [("auto", 12), ("auto", 3), ("definition", 1)])
+def test_hash_seeds_change_nothing(engine: str, stride: int, tmp_path: Path) -> None:
     generated = []
-    for seed in range(30, 42):
+    for seed in range(30, 42, stride):
         generated.append(tmp_path / f"generated_{seed}.dsc")
         generated[-1].write_text(random_spec(seed))
-    first, second = (
-        report_of(CASES[:: 3 if engine == "auto" else 1] + SPECS + generated, seed, engine) for seed in (1, 2)
-    )
+    first, second = (report_of(CASES[::stride] + SPECS + generated, seed, engine) for seed in (1, 2))
     assert len(first) > 10_000
     assert first == second

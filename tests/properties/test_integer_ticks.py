@@ -173,9 +173,10 @@ def test_cuts_that_drop_equal_those_of_ticks(first_seed, number, liveness):
 
 
 @pytest.mark.slow
-def test_timers_of_one_drifting_clock_keep_their_order_as_with_ticks():
+@pytest.mark.parametrize("number", [5, 50])
+def test_timers_of_one_drifting_clock_keep_their_order_as_with_ticks(number):
     compared = filter(compare_safety, map(random_drifting_spec, range(1000)))
-    assert len(list(islice(compared, 50))) == 50
+    assert len(list(islice(compared, number))) == number
 
 
 def without_checks(path):

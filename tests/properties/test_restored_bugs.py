@@ -162,7 +162,7 @@ TRACE_BUGS = tomllib.loads(Path(__file__).with_name("trace_bugs.toml").read_text
 
 
 def run_pytest(folder, test):
-    command = [sys.executable, "-m", "pytest", "-q", "-x", "-m", "", "-rf", "--tb=line", test]
+    command = [sys.executable, "-m", "pytest", "-q", "-x", "-m", "", "--further-seeds=10", "-rf", "--tb=line", test]
     environment = os.environ | {"PYTHONPATH": str(folder)}
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 

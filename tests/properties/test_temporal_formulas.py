@@ -72,8 +72,9 @@ def voting_spec(seed):
 
 
 @pytest.mark.slow
-def test_verdicts_on_quorum_handlers_match_the_oracle():
-    assert_agreement(map(voting_spec, range(18)))
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(0, 18)])
+def test_verdicts_on_quorum_handlers_match_the_oracle(seeds):
+    assert_agreement(map(voting_spec, seeds))
 
 
 @pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 40)])

@@ -293,11 +293,13 @@ def test_mutations_of_logs_of_other_projects(row: int) -> None:
 
 @needs_corpus
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["lock_server_log_10000_1_happy.txt"])
-def test_a_grant_while_the_lock_is_held_is_seen_in_a_log(name: str) -> None:
+@pytest.mark.parametrize("length", [2_000, 20_000])
+def test_a_grant_while_the_lock_is_held_is_seen_in_a_log(length: int) -> None:
     from tests.support.fixtures.log_mappings import POBSERVE
 
-    (trace,) = read_traces([str(CORPUS / "pobserve" / name)], options=ReadOptions(mapping=POBSERVE))
+    log = CORPUS / "pobserve" / "lock_server_log_10000_1_happy.txt"
+    (trace,) = read_traces([str(log)], options=ReadOptions(mapping=POBSERVE))
+    trace = replace(trace, events=tuple(trace.events)[:length])
     uses = [i for i, event in enumerate(trace.events) if event.lock is not None and event.holds is not None]
     draw = random.Random(3)
     for _ in range(6):

@@ -11,7 +11,7 @@ from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.run_files import perform, require_namespaces
 from tests.support.fixtures.traced_nodes import require_tracing
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.exempt(reason="injects the faults of the examples in real time, which takes minutes")
 
 
 @pytest.fixture(autouse=True)

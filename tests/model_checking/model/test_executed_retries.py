@@ -66,7 +66,7 @@ def compare(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(0, 20)])
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(0, 20)])
 def test_deadlocks_agree_with_executed_retries(seeds, record_property):
     shown = Counter(fact for seed in seeds for fact in compare(seed))
     record_property("protocols", dict(shown))

@@ -84,10 +84,10 @@ def test_generated_protocols(kind, first_seed, number, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first_seed", [0, 1000, 2000])
+@pytest.mark.parametrize(("first_seed", "number"), [(0, 1), (0, 4), (1000, 4), (2000, 4)])
 @pytest.mark.parametrize(("kind", "offset"), [("safety", 0), ("liveness", 500), ("timed", 0)])
-def test_generated_protocols_with_cuts_that_drop(kind, offset, first_seed, tmp_path):
-    for text in generated_specs(kind, first_seed + offset, 4, drops=True):
+def test_generated_protocols_with_cuts_that_drop(kind, offset, first_seed, number, tmp_path):
+    for text in generated_specs(kind, first_seed + offset, number, drops=True):
         assert_confirmed(cross_checked(text, None, tmp_path, timeout=120))
 
 

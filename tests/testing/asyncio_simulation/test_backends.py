@@ -20,7 +20,7 @@ redis = pytest.importorskip("redis.asyncio")
 uvicorn = pytest.importorskip("uvicorn")
 pytestmark = pytest.mark.slow
 HAS_ANYIO_POOL = tuple(map(int, version("anyio").split(".")[:2])) >= (4, 17)
-RUNS = pytest.mark.parametrize("runs", [50, 2_000])
+RUNS = pytest.mark.parametrize("runs", [10, 2_000])
 
 
 def serve(world, app, **options):

@@ -97,12 +97,14 @@ def test_a_client_that_has_gone_pops_nothing(saq):
 JOB_OPTIONS = {"until": 10, "delay": 0.1, "pause": 1}
 
 
+@pytest.mark.exempt(reason="the search needs minutes to reach this bug")
 @pytest.mark.parametrize(("seeds", "failing"), [(1, 1), (5, 4)])
 def test_saq_runs_a_healthy_job_twice(saq, seeds, failing):
     assert len(seeds_that_fail(partial(jobs, saq), "invariant", 280, seeds, **JOB_OPTIONS)) >= failing
 
 
-def test_saq_passes_if_it_sweeps_only_stuck_jobs(saq, monkeypatch):
+@pytest.mark.parametrize("runs", [4, 60])
+def test_saq_passes_if_it_sweeps_only_stuck_jobs(saq, monkeypatch, runs):
     from saq.queue.redis import RedisQueue
 
     sweep = RedisQueue.sweep
@@ -112,7 +114,7 @@ def test_saq_passes_if_it_sweeps_only_stuck_jobs(saq, monkeypatch):
         return await sweep(queue, *args, **kwargs) if any(job and job.stuck for job in active) else []
 
     monkeypatch.setattr(RedisQueue, "sweep", sweep_stuck_jobs)
-    assert dscheck.assert_explored(partial(jobs, saq), bound=0, samples=60, **JOB_OPTIONS).runs > 60
+    assert dscheck.assert_explored(partial(jobs, saq), bound=0, samples=runs, **JOB_OPTIONS).runs > runs
 
 
 @pytest.fixture
@@ -158,12 +160,14 @@ def election(raftos, world):
 ELECTION_OPTIONS = {"spec": RAFT, "hidden": ["campaign"], "until": 6, "delay": 0.1, "pause": 1}
 
 
+@pytest.mark.exempt(reason="the search needs minutes to reach this bug")
 def test_raftos_votes_twice_in_a_term(raftos):
     scenario = partial(election, raftos)
     assert len(seeds_that_fail(scenario, "vote == none", 2_500, samples=2_000, **ELECTION_OPTIONS)) >= 4
 
 
-def test_raftos_passes_if_it_keeps_its_vote_for_the_term(raftos, monkeypatch):
+@pytest.mark.parametrize("search", [{"bound": 0, "samples": 10}, {"samples": 300}], ids=["short", "long"])
+def test_raftos_passes_if_it_keeps_its_vote_for_the_term(raftos, monkeypatch, search):
     def update(storage, values):
         if values == {"voted_for": None} and storage.exists("voted_for"):
             return
@@ -171,5 +175,5 @@ def test_raftos_passes_if_it_keeps_its_vote_for_the_term(raftos, monkeypatch):
         raftos.storage.FileDict.update(storage, {**values, "voted_for": None} if is_new_term else values)
 
     monkeypatch.setattr(raftos.storage.FileStorage, "update", update)
-    result = dscheck.assert_explored(partial(election, raftos), settings={"TERMS": 4}, samples=300, **ELECTION_OPTIONS)
+    result = dscheck.assert_explored(partial(election, raftos), settings={"TERMS": 4}, **search, **ELECTION_OPTIONS)
     assert result.checks == ("conformance",)

@@ -64,9 +64,10 @@ def test_nine_of_ten_seeds_find_the_bug(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SYSTEMS)
-def test_no_false_alarm_in_ten_thousand_runs(name):
+@pytest.mark.parametrize("runs", [200, 10_000])
+def test_no_false_alarm_in_many_runs(name, runs):
     system, options, _ = SYSTEMS[name]
-    assert dscheck.assert_explored(partial(system, False), samples=10_000, **options).runs > 10_000
+    assert dscheck.assert_explored(partial(system, False), samples=runs, **options).runs > runs
 
 
 def test_the_manual_shows_the_example():

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from hypothesis import find, given, settings
+from hypothesis import Phase, find, given, settings
 from hypothesis import strategies as st
 
 import dscheck
@@ -72,7 +72,8 @@ def test_schedules_have_messages_that_overtake_and_that_stay_in_flight():
             a < c and b > d and lanes[a] == lanes[c] and lanes[b] == lanes[d] for a, b in pairs for c, d in pairs
         )
 
-    find(schedules(), overtakes, settings=settings(max_examples=5000, deadline=None, database=None))
+    unshrunk = settings(max_examples=5000, deadline=None, database=None, phases=[Phase.generate])
+    find(schedules(max_lanes=2), overtakes, settings=unshrunk)
     find(schedules(), lambda diagram: any(arrow.under_way for arrow in diagram.arrows))
     assert find(schedules(max_lanes=1), lambda diagram: len(diagram.events) == 2).arrows == ()
 

@@ -186,13 +186,16 @@ def test_arbitrary_states_have_the_reference_representatives(sizes, threads):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("threads", [1, THREADS_FOR_TINY_TABLES], ids=["large tables", "tiny tables"])
-def test_generated_specs_have_the_reference_representatives(threads):
-    texts = [random_spec(seed, features) for features in FEATURE_SETS.values() for seed in range(5)]
-    systems = filter(can_be_permuted, map(system_of, (*texts, *map(random_protocol, range(20)))))
-    assert sum(walk(system, steps=40, threads=threads)[0] > 0 for system in systems) > 15
+@pytest.mark.parametrize(("count", "permuted"), [(1, 1), (5, 15)])
+def test_generated_specs_have_the_reference_representatives(threads, count, permuted):
+    texts = [random_spec(seed, features) for features in FEATURE_SETS.values() for seed in range(count)]
+    systems = filter(can_be_permuted, map(system_of, (*texts, *map(random_protocol, range(4 * count)))))
+    assert sum(walk(system, steps=40, threads=threads)[0] > 0 for system in systems) > permuted
 
 
 @pytest.mark.slow
-def test_shipped_specs_have_the_reference_representatives():
-    systems = filter(can_be_permuted, (lowered(path, name)[1] for path, name in dict(checks_of_specs()).items()))
-    assert sum(walk(system, steps=30)[0] > 0 for system in systems) > 10
+@pytest.mark.parametrize(("count", "permuted"), [(8, 0), (None, 10)], ids=["first", "all"])
+def test_shipped_specs_have_the_reference_representatives(count, permuted):
+    checks = list(dict(checks_of_specs()).items())[:count]
+    systems = filter(can_be_permuted, (lowered(path, name)[1] for path, name in checks))
+    assert sum(walk(system, steps=30)[0] > 0 for system in systems) > permuted

@@ -249,7 +249,8 @@ def changed(text):
     [*(SPECS / f"{name}.dsc" for name in PROVED), *(PROTOCOLS / f"{name}.dsc" for name in MUTATED)],
     ids=lambda path: path.stem,
 )
-def test_seeded_bug_is_never_proved(path, run_check, tmp_path, monkeypatch, record_property):
+@pytest.mark.parametrize("enough", [1, None], ids=["first", "all"])
+def test_seeded_bug_is_never_proved(path, enough, run_check, tmp_path, monkeypatch, record_property):
     """The correct protocol's invariants are offered for each mutant that a search of up to four processes refutes."""
     certificate, bugs = tmp_path / "spec.proofs.json", Counter()
     if path.with_suffix(".proofs.json").exists():
@@ -271,6 +272,8 @@ def test_seeded_bug_is_never_proved(path, run_check, tmp_path, monkeypatch, reco
             assert not blind["met"], line
             least = max(found["settings"].get(constant, 0) for constant in ("N", "RMS", "PROPOSERS"))
             bugs[kind, least] += "none is looked for" in blind["reason"]  # it was z3 that refused it
+            if bugs.total() == enough:
+                return
     record_property("bugs by their least size", dict(bugs))
     assert bugs.total() >= 3
 

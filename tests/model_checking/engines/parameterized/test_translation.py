@@ -306,11 +306,13 @@ def test_translation_covers_the_proved_specs(name):
     assert compared((SPECS / f"{name}.dsc").read_text("utf-8"), 60, "all") == 1
 
 
+ALL_PATHS = sorted((*SPECS.glob("*.dsc"), *(HERE.parents[2] / "cases").glob("*/*.dsc")))
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("part", range(PARTS))
-def test_all_specs_and_cases(part):
-    paths = sorted((*SPECS.glob("*.dsc"), *(HERE.parents[2] / "cases").glob("*/*.dsc")))
-    assert sum(compared(path.read_text("utf-8"), 40, thorough=True) for path in paths[part::PARTS]) > 0
+@pytest.mark.parametrize("paths", [[SPECS / "bully.dsc"], *(ALL_PATHS[part::PARTS] for part in range(PARTS))])
+def test_all_specs_and_cases(paths):
+    assert sum(compared(path.read_text("utf-8"), 40, thorough=True) for path in paths) > 0
 
 
 FEATURES = Features(stamps=True, timers=True, faults=True, torn=True, links=True, depth=1)

@@ -139,20 +139,21 @@ def test_racing_protocols_agree(reduce, seeds):
 
 
 @pytest.mark.slow
-def test_protocols_with_dead_messages_agree():
-    assert agree("order,dead", range(100)) > 10
+@pytest.mark.parametrize("seeds", [range(12), *further_seeds(0, 100)])
+def test_protocols_with_dead_messages_agree(seeds):
+    assert agree("order,dead", seeds) > len(seeds) // 10
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("part", range(10))
-def test_generated_and_voting_protocols_agree(part, monkeypatch):
+@pytest.mark.parametrize(("part", "parts"), [(0, 70), *((part, 10) for part in range(10))])
+def test_generated_and_voting_protocols_agree(part, parts, monkeypatch):
     monkeypatch.setattr(partial_order, "MAX_LOCAL_STEPS", 60_000)
     features = generator.Features(timers=True, faults=True, failing=False)
     texts = [generator.random_spec(seed, features) for seed in range(200)]
     for network in ("order fifo", "order unordered", "duplicate"):
         handlers = (voting.handlers_of(seed, quorums=network == "duplicate") for seed in range(50))
         texts += (voting.text_of(handler, network=network) for handler in handlers)
-    assert_exercised(lambda text: smaller(systems(text)[:1], "order"), texts[part::10], witness=texts[200])
+    assert_exercised(lambda text: smaller(systems(text)[:1], "order"), texts[part::parts], witness=texts[200])
 
 
 @pytest.mark.slow

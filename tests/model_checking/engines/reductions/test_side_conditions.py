@@ -17,6 +17,7 @@ from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.model.lowering.formulas import preconditions
 from dscheck.model_checking.model.lowering.steps import rules
 from dscheck.model_checking.verdicts.vacuity.unused_faults import _probe
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.oracles.reduction_sweep import sweep
 from tests.support.oracles.unreduced_search import compared, systems, unfiltered_guesses
 
@@ -310,6 +311,6 @@ def test_reduced_search_may_show_that_a_violated_bound_is_tight():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 2_100, 50))
-def test_many_generated_protocols_agree(first):
-    assert sweep(range(first, first + 50))["dead"] > 10
+@pytest.mark.parametrize("seeds", [range(50, 56), *further_seeds(0, 50)])
+def test_many_generated_protocols_agree(seeds):
+    assert sweep(seeds)["dead"] > len(seeds) // 5

@@ -262,7 +262,7 @@ def test_generated_protocols_agree():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(1000, 1002), *further_seeds(1_000, 25)])
+@pytest.mark.parametrize("seeds", [range(1000, 1010), *further_seeds(1_000, 25)])
 def test_a_thousand_protocols_agree(seeds):
     assert agree("symmetry", seeds) > 2
 

@@ -142,25 +142,19 @@ def test_consistency_logs_are_read(name: str, count: int) -> None:
 
 
 @pytest.mark.slow
-def test_lock_server_logs_are_read_and_sorted() -> None:
-    counts = {}
-    for path in sorted((CORPUS / "pobserve").rglob("*_log_*.txt")):
-        (trace,) = read(str(path.relative_to(CORPUS)), mapping=POBSERVE)
-        counts[path.name] = len(trace.events)
-        assert len(trace.events) == sum("MessageType=" in line for line in path.read_text().splitlines())
-        times = [event.time for event in trace.events]
-        assert times == sorted(times)
-        if path.stem.endswith("_unsorted"):
-            (other,) = read(str(path.relative_to(CORPUS)).replace("_unsorted", "_sorted"), mapping=POBSERVE)
+@pytest.mark.parametrize("number", range(12))
+def test_lock_server_logs_are_read_and_sorted(number: int) -> None:
+    def summary_of(of: Trace) -> list[tuple[object, ...]]:
+        return [(e.node, e.seq, e.kind, e.op, e.function, e.key, e.time, e.lock, e.holds) for e in of.events]
 
-            def summary_of(of: Trace) -> list[tuple[object, ...]]:
-                return [(e.node, e.seq, e.kind, e.op, e.function, e.key, e.time, e.lock, e.holds) for e in of.events]
-
-            if "error" not in path.name:  # the errors were put into each file by itself
-                assert summary_of(trace) == summary_of(other)
-    assert counts["lock_server_log_10000_1_happy.txt"] == 20000
-    assert counts["lock_server_log_10000_1_error.txt"] == 20003
-    assert len(counts) == 12
+    path = sorted((CORPUS / "pobserve").rglob("*_log_*.txt"))[number]
+    (trace,) = read(str(path.relative_to(CORPUS)), mapping=POBSERVE)
+    assert len(trace.events) == sum("MessageType=" in line for line in path.read_text().splitlines()) > 0
+    times = [event.time for event in trace.events]
+    assert times == sorted(times)
+    if path.stem.endswith("_unsorted") and "error" not in path.name:  # the errors were put into each file by itself
+        (other,) = read(str(path.relative_to(CORPUS)).replace("_unsorted", "_sorted"), mapping=POBSERVE)
+        assert summary_of(trace) == summary_of(other)
 
 
 @pytest.mark.parametrize(

@@ -180,9 +180,9 @@ def test_checkpoint_folder_that_a_worker_does_not_share_is_an_error(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("subject", [*SIZES, *range(50)])
+@pytest.mark.parametrize("subject", [*range(20), *SIZES])
 def test_cluster_sizes_memory_limits_and_disks(subject, monkeypatch, tmp_path):
-    system = peer(subject) if subject in SIZES else generated()[subject]
+    system = peer(subject) if subject in SIZES else generated(subject)
     for little, workers, disk in product((False, True), (2, 3), (None, tmp_path)):
         if little:  # for the workers alone: this process is larger than they are
             taken = max(ray.get([worker.__ray_call__.remote(lambda _: resident_bytes()) for worker in cluster._idle]))

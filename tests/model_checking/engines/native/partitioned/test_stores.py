@@ -74,7 +74,7 @@ def test_benchmark_models(name, tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("number", range(12))
 def test_generated_protocols(number, tmp_path):
-    in_every_way(generated()[number], tmp_path, 2)
+    in_every_way(generated(number), tmp_path, 2)
 
 
 # --- when the memory is full -----------------------------------------------------------------------------------------

@@ -125,6 +125,6 @@ def test_more_statements(seed, count):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("part", range(PARTS))
-def test_every_statement(part):
-    compare(STATEMENTS[part::PARTS], part)
+@pytest.mark.parametrize(("part", "parts"), [(0, 10 * PARTS), *((part, PARTS) for part in range(PARTS))])
+def test_every_statement(part, parts):
+    compare(STATEMENTS[part::parts], part)

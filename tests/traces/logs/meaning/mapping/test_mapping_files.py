@@ -245,9 +245,9 @@ def _committed_without_an_answer(records: list[dict[str, Any]]) -> None:
 @pytest.mark.parametrize(
     ("name", "spoil", "line", "expected"),
     [
+        ("rollback_same_seqno", _answered_before_it_is_executed, 2, "respond"),
         ("election_no_rollback", _reused, 6, "execute"),
         ("rollback_same_seqno", _committed_though_rolled_back, 12, "say_committed"),
-        ("rollback_same_seqno", _answered_before_it_is_executed, 2, "respond"),
         ("rollback_same_seqno", _committed_and_invalid, 5, "say_invalid"),
         ("rollback_same_seqno", _committed_and_then_replaced, 10, "execute"),
         ("election_no_rollback", _committed_without_an_answer, 3, "say_committed"),
@@ -300,14 +300,14 @@ def test_unlogged_deactivations_must_be_hidden(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @needs_corpus
-def test_the_logs_of_a_lock_server() -> None:
+@pytest.mark.parametrize("number", range(12))
+def test_the_logs_of_a_lock_server(number: int) -> None:
     paths = sorted((CORPUS / "pobserve").rglob("*_log_*.txt"))
     assert len(paths) == 12
-    for path in paths:
-        expected = "accepted" if "happy" in path.name else "rejected"
-        report = verify([str(path)], options_for("pobserve_lock_server"))
-        assert verdict(report) == expected, path.name
-        objects = [
-            finding.data.get("object") for finding in report.traces[0].findings if finding.check == "linearizability"
-        ]
-        assert "error.txt" in path.name or objects == ["owned-lock"]
+    path = paths[number]
+    report = verify([str(path)], options_for("pobserve_lock_server"))
+    assert verdict(report) == ("accepted" if "happy" in path.name else "rejected"), path.name
+    objects = [
+        finding.data.get("object") for finding in report.traces[0].findings if finding.check == "linearizability"
+    ]
+    assert "error.txt" in path.name or objects == ["owned-lock"]
