@@ -231,8 +231,8 @@ def test_program_that_needs_this_network_runs_alone(sweep):
 def test_violation_that_needs_another_run_is_unknown(sweep):
     require_namespaces()
     command = f'exec 9> "$HERE/shared"; flock -n 9 || echo goes wrong; {NODE}'
-    code, table = sweep("--runs 2", nodes={"1": command}, rest="5s")
-    assert (code, outcomes_of(table)) == (3, {"no faults": "unknown"})
+    code, table = sweep("--runs 2 --vary faults.kinds=pause", nodes={"1": command}, rest="5s")
+    assert (code, outcomes_of(table)) == (3, {"no faults": "unknown", "faults.kinds=pause": "accepted"})
 
 
 @needs_linux

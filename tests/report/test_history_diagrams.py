@@ -221,13 +221,14 @@ def test_recorded_text_stays_text(tab, tmp_path):
 
 
 @pytest.mark.slow
-def test_a_hundred_thousand_operations_draw_only_what_is_in_view(tab, tmp_path):
-    lines = register_history(1, 100_000, clients=5, wrong_from=90_000, timeouts=0.001)
+@pytest.mark.parametrize("length", [20_000, 100_000])
+def test_a_long_history_draws_only_what_is_in_view(tab, tmp_path, length):
+    lines = register_history(1, length, clients=5, wrong_from=length * 9 // 10, timeouts=0.001)
     (tmp_path / "page.html").write_text(report_as_html(report_of(history_trace(*lines))), "utf-8")
     assert (tmp_path / "page.html").stat().st_size < 6_000_000
     tab.goto((tmp_path / "page.html").as_uri())
     assert in_view(tab, ".timeline .impossible")
-    assert tab.inner_text(".notice").startswith("100,000 operations")
+    assert tab.inner_text(".notice").startswith(f"{length:,} operations")
     tab.fill(".line-number", "1000")
     tab.keyboard.press("Enter")
     assert "h.log:1000" in tab.inner_text(".selected")

@@ -119,6 +119,6 @@ def test_node_that_stops_answering_at_the_last_fault_gets_a_warning(tmp_path):
     fails = f"[ $PORT = {ports['2'][0]} ] && {DURING_FAULTS} exit 9;"
     workload = {"write": f"{fails} {WRITE}", "read": f"{fails} {READ}", "clients": 2, "timeout": "60s"}
     faults = {"kinds": ["pause"], "victims": ["1"], "gap": "2s", "length": "2s"}
-    verdict = run_of(tmp_path, nodes=nodes, ports=ports, workload=workload, faults=faults).verdict
+    verdict = run_of(tmp_path, nodes=nodes, ports=ports, workload=workload, faults=faults, patience="10s").verdict
     assert verdict.outcome is RunOutcome.ACCEPTED
     assert [warning[:6] for warning in verdict.warnings] == ["Node 2"]

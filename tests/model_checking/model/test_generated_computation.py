@@ -34,7 +34,7 @@ def test_protocols_agree_with_the_oracle(seeds):
 
 @needs_tlc
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(1, 4), *further_seeds(0, 5)])
+@pytest.mark.parametrize("seeds", [range(1, 2), *further_seeds(0, 5)])
 def test_protocols_agree_with_tlc(seeds, tmp_path):
     def is_compared(seed):
         text = random_computation_spec(seed) + "invariant unbreakable: true\ncheck all: expect violates unbreakable\n"

@@ -79,12 +79,13 @@ def test_verdicts_agree_with_brute_force(generate, first_seed, max_states, wante
 
 
 @pytest.mark.slow
-def test_cuts_that_drop_agree_with_brute_force():
+@pytest.mark.parametrize("number", [2, 20])
+def test_cuts_that_drop_agree_with_brute_force(number):
     def agrees(seed):
         protocol = random_protocol(seed)._replace(faults={"cut": 1, "heal": 1, "drop": 1})
         return compare_with_brute_force(protocol, seed, 4_000) == "equal"
 
-    assert len(list(islice(filter(agrees, range(200)), 20))) == 20
+    assert len(list(islice(filter(agrees, range(200)), number))) == number
 
 
 @pytest.mark.second_tier

@@ -1,11 +1,14 @@
 """General temporal formulas, `enabled` and strongly fair timeouts, on systems with known answers."""
 
+import json
+import subprocess
+import sys
+
 import pytest
 
 import dscheck
 from dscheck.base.internal_errors import NotConfirmed
-from dscheck.base.options import CheckOptions, Limits, NativeOptions
-from dscheck.host.memory import resident_bytes
+from dscheck.base.options import CheckOptions, Limits
 from dscheck.model_checking.pipeline import check_text
 from dscheck.model_checking.search import automaton
 from dscheck.report.text.as_text import report_as_text
@@ -153,16 +156,15 @@ def test_a_large_automaton_stops_at_the_timeout(engine):
 
 
 @pytest.mark.slow
-def test_the_product_counts_against_the_memory_limit():
-    options = {
-        "engine": "native",
-        "limits": Limits(max_memory=resident_bytes() + (200 << 20)),
-        "native": NativeOptions(workers=1),
-    }
-    system = NODES.format(size=13, fairness="fair")
-    assert outcome(checked(system, "always eventually true", **options)) == "holds"
+def test_the_product_counts_against_the_memory_limit(tmp_path):
+    """The states fit, and their product with the formula does not. A new process has no freed memory to reuse."""
     formula = "(forall n in Node: eventually always n.peer == none) implies eventually false"
-    assert outcome(checked(system, formula, **options)) == "unknown"
+    spec = tmp_path / "nodes.dsc"
+    spec.write_text(f"{NODES.format(size=13, fairness='fair')}progress f: {formula}\ncheck c: expect holds\n", "utf-8")
+    options = ["--engine", "native", "--workers", "1", "--max-memory", "100M", "--format", "json"]
+    done = subprocess.run([sys.executable, "-m", "dscheck", "check", spec, *options], capture_output=True, check=False)
+    [check] = json.loads(done.stdout)["files"][0]["checks"]
+    assert (done.returncode, check["states"]) == (3, 2**13)
 
 
 @engines

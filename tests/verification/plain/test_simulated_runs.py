@@ -5,6 +5,7 @@ from random import Random
 import pytest
 
 import dscheck
+from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators import plain_traces
 from tests.support.generators.plain_traces import CONTAINERS, GROUPED_BY_NODE
 
@@ -57,13 +58,7 @@ def test_a_healthy_and_a_faulty_run(topic, tmp_path):
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("topic", TOPICS)
-def test_further_runs(topic, tmp_path):
-    for seed in range(2, 14):
-        compare(topic, seed, tmp_path / str(seed))
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("topic", TOPICS)
-def test_many_runs(topic, tmp_path):
-    for seed in range(14, 100):
+@pytest.mark.parametrize("seeds", [range(2, 6), *further_seeds(6, 24)])
+def test_further_runs(topic, seeds, tmp_path):
+    for seed in seeds:
         compare(topic, seed, tmp_path / str(seed))
