@@ -175,5 +175,6 @@ class FindingKind(StrEnum):
     UNCLEAR_RUN = "unclear run"
     UNIT_OF_TIME = "unit of time"
     UNPARSED_LINES = "unparsed lines"
+    UNREAD_ID = "unread id"
     UNREAD_CLOCK = "unread clock"
     UNUSED_CONSTANT = "unused constant"

@@ -291,6 +291,11 @@ def _clock_fault(
     return None
 
 
+def has_unmatched_receives(finding: TraceFinding) -> bool:
+    """Return whether a finding accepts the clocks although some receive has no known send."""
+    return finding.check == CHECK and finding.outcome is TraceOutcome.ACCEPTED and "unmatched" in finding.data
+
+
 def _unless_entry_is_misnamed(trace: Trace, fault: Fault) -> Fault:
     """Doubt a gap if no clock names its node, but some name no node, as `10.0.0.7` may stand for `alice`."""
     first = fault.core[0]

@@ -65,10 +65,8 @@ def weighed(finding: TraceFinding, reading: Reading) -> Weighed:
         if found is not None:
             doubt = Doubt(Cause.AMBIGUOUS, found.problem, found.otherwise)
             if finding.outcome is TraceOutcome.ACCEPTED:
-                return Weighed(unknown(finding.check, FindingKind.UNCLEAR_READING, doubt), found.suggestion)
-            return Weighed(
-                replace(unconfirmed(finding, FindingKind.UNCLEAR_READING, doubt), excerpt=()), found.suggestion
-            )
+                return Weighed(unknown(finding.check, found.kind, doubt), found.suggestion)
+            return Weighed(replace(unconfirmed(finding, found.kind, doubt), excerpt=()), found.suggestion)
     return Weighed(warned(finding, *_unread_beginnings(topic, reading.recognition)))
 
 

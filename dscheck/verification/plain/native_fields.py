@@ -1,7 +1,8 @@
 """Combines two results for a log that has both dscheck's own fields and recognized events.
 
 The ordinary readers know much that a recognized mapping omits, such as histories. So their findings stay, and the
-recognized ones only add to them. What they accept stays accepted, unless the recognized events prove a violation.
+recognized ones only add to them. What they accept stays accepted, unless the recognized events prove a violation,
+or an unread key may identify the messages that they could not compare.
 """
 
 from dataclasses import replace
@@ -9,6 +10,7 @@ from dataclasses import replace
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.events.event import ENTRY
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, warned
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.detection.log_fields import EVENT_FIELDS, TEXT_KEYS
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
@@ -61,6 +63,8 @@ def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition
         other = recognized.get(finding.check)
         if finding.check == INPUT and _is_about_a_recognized_event(finding, recognition):
             findings += filter(None, [other])
+        elif finding.outcome is TraceOutcome.ACCEPTED and other and other.kind is FindingKind.UNREAD_ID:
+            findings.append(other)
         elif topic is None or topic.is_native or other is None or other.outcome is TraceOutcome.NOT_ASKED:
             findings.append(finding)
         elif ordinary.outcome is TraceOutcome.ACCEPTED and not _is_proof(other, topic):

@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.verification.plain.suggestions import Suggestion
 
 
@@ -11,3 +12,4 @@ class Objection(NamedTuple):
     problem: str
     suggestion: Suggestion | None
     otherwise: str = ""
+    kind: FindingKind = FindingKind.UNCLEAR_READING

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from dscheck.base.wording import hint, listed
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.checks.causality import has_unmatched_receives
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
@@ -27,6 +28,7 @@ from dscheck.verification.plain.doubts import weighed
 from dscheck.verification.plain.native_fields import combined, has_native_fields
 from dscheck.verification.plain.readings import Reading, Verify, stated_words
 from dscheck.verification.plain.suggestions import Suggestion, with_remedy, with_suggestion
+from dscheck.verification.plain.unread_ids import may_have_unread_id
 from dscheck.verification.plain.unread_names import likely_meanings
 from dscheck.verification.runner.supervision import unreadable
 from dscheck.version import version
@@ -72,7 +74,7 @@ def needs_recognition(file: str, options: VerifyOptions) -> bool:
         recognition = Reading(containers_of([file], options) or {file: "log"}, options).recognition
     except TraceError:
         return True
-    if _new_topics(recognition) or recognition.has_own_node_key:
+    if _new_topics(recognition) or recognition.has_own_node_key or may_have_unread_id(recognition):
         return True
     return not has_native_fields(recognition) and bool(_first_step(recognition) or stated_words(options))
 
@@ -297,7 +299,7 @@ def _with_native_fields(reading: Reading, ordinary: TraceReport) -> TraceReport:
     """Supply the node, or the container, if that is all that the ordinary readers lack."""
     recognition = reading.recognition
     if ordinary.traces or not ordinary.errors:
-        return ordinary
+        return _unless_id_is_unread(reading, ordinary)
     is_nested = recognition.container == "json" and ordinary.errors[0].line == 0 and len(recognition.nodes.columns) == 1
     if recognition.has_own_node_key or is_nested:  # `{"process": "P1", "lock": "L", "hold": true}`
         report = reading.report(_stated_mapping(recognition, {"node": recognition.nodes.columns[0].source}))
@@ -307,6 +309,17 @@ def _with_native_fields(reading: Reading, ordinary: TraceReport) -> TraceReport:
         return ordinary
     suggestion = Suggestion(_as_node(key), fields={"node": key})
     return _refusal(with_remedy(ordinary.errors[0], suggestion, reading.files, reading.options))
+
+
+def _unless_id_is_unread(reading: Reading, ordinary: TraceReport) -> TraceReport:
+    """Doubt an acceptance of receives without a known send, if an unread key may identify their messages."""
+    recognition = reading.recognition
+    is_unmatched = any(has_unmatched_receives(finding) for result in ordinary.traces for finding in result.findings)
+    if not is_unmatched or recognition.topic(CLOCKS) is None or recognition.without_node:
+        return ordinary
+    plain = _weighed_report(reading)
+    is_doubted = any(one.kind is FindingKind.UNREAD_ID for result in plain.traces for one in result.findings)
+    return combined(ordinary, plain, recognition) if is_doubted else ordinary
 
 
 def _with_words_in_errors(ordinary: TraceReport, recognition: Recognition) -> TraceReport:

@@ -58,8 +58,15 @@ def unread_id(finding: TraceFinding, topic: Topic, reading: Reading) -> Objectio
         likely = next((one for one in pairings[:_MAX_TRIED] if _shows_violation(one, reading)), None)
     if likely is None:
         return None
-    problem = f"Receives were paired with sends only by counting, but `{likely.received.source}` may identify them."
-    return Objection(problem, likely.suggestion(), "If no key identifies a message, pass --field msg=null.")
+    problem = f"The send of some receive is not known, but `{likely.received.source}` may identify it."
+    otherwise = "If no key identifies a message, pass --field msg=null."
+    return Objection(problem, likely.suggestion(), otherwise, FindingKind.UNREAD_ID)
+
+
+def may_have_unread_id(recognition: Recognition) -> bool:
+    """Return whether no key is read as the id of a message, although the receives share one with the sends."""
+    topic = recognition.topic(CLOCKS)
+    return topic is not None and not topic.sources.get("msg") and bool(_Messages(recognition).pairings())
 
 
 def _shows_violation(pairing: _Pairing, reading: Reading) -> bool:

@@ -9,6 +9,7 @@ from dscheck.base.limits import LimitReached
 from dscheck.base.wording import hint
 from dscheck.traces.account import Cause, Subject
 from dscheck.traces.checks import subjects_of
+from dscheck.traces.checks.causality import has_unmatched_receives
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
@@ -95,7 +96,8 @@ def _lacks_verdict(report: TraceReport) -> bool:
     causes = {finding.cause for finding in findings}
     # Without its messages, the ordinary readers demand a tick on every line.
     lacks_tick = any(finding.check == "causality" and finding.kind == FindingKind.DUPLICATE for finding in findings)
-    is_undecided = report.errors or lacks_tick or any(one.outcome is TraceOutcome.UNKNOWN for one in report.traces)
+    is_unknown = any(one.outcome is TraceOutcome.UNKNOWN for one in report.traces)
+    is_undecided = report.errors or lacks_tick or is_unknown or any(map(has_unmatched_receives, findings))
     return bool(is_undecided) and not report.interrupted and Cause.UNFINISHED not in causes
 
 

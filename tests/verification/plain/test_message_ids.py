@@ -10,6 +10,7 @@ import shlex
 
 import pytest
 
+import dscheck
 from dscheck.cli.verify import parse_options
 from dscheck.traces.account import AssumptionKind
 from dscheck.verification.runner.verification import verify
@@ -51,6 +52,7 @@ SUGGESTED = {
         {"id": "e3"},
         {"id": "e4", "cause": "e3"},
     ),
+    "a list": same({"ref": ["shop", 1]}, {"ref": ["shop", 2]}),
     "numbers under two keys": ({"out": 11}, {"in": 11}, {"out": 12}, {"in": 12}),
     "the clock of the send": ({}, {"message": {"lamport": 4}}, {}, {"message": {"lamport": 6}}),
 }
@@ -83,7 +85,7 @@ def followed(path):
 
 def assert_paired(result, outcome):
     """The verdict rests on no assumption, and a rejection blames the second send."""
-    (finding,) = result.answered
+    (finding,) = (one for one in result.answered if one.check == "causality")
     assert finding.outcome == outcome
     assert not finding.assumptions
     assert sorted(witness.node for witness in finding.core) == (
@@ -101,6 +103,33 @@ def test_an_id_in_a_usual_place_is_read(name, clock, outcome, tmp_path):
 @pytest.mark.parametrize("name", SUGGESTED)
 def test_a_possible_id_is_suggested(name, clock, outcome, tmp_path):
     assert_paired(followed(as_json(records(SUGGESTED[name], clock), tmp_path)), outcome)
+
+
+def with_native_keys(trace, event):
+    names = {"service": "node", "event": event, "lamport": "lc"}
+    return [{names.get(key, key): value for key, value in record.items()} for record in trace]
+
+
+@TWINS
+@pytest.mark.parametrize("event", ["kind", "event"])
+@pytest.mark.parametrize(
+    ("keys", "read"),
+    [
+        (RECOGNIZED["message.id"], verified),
+        (SUGGESTED["a number"], followed),
+        (SUGGESTED["numbers under two keys"], followed),
+    ],
+    ids=["read", "suggested", "two keys"],
+)
+def test_an_id_beside_native_fields(keys, read, event, clock, outcome, tmp_path):
+    assert_paired(read(as_json(with_native_keys(records(keys, clock), event), tmp_path)), outcome)
+
+
+@TWINS
+def test_an_id_in_a_list_of_native_dicts(clock, outcome):
+    trace = with_native_keys(records(SUGGESTED["a number"], clock), "kind")
+    assert dscheck.verify(trace).outcome == "unknown"
+    assert dscheck.verify(trace, fields={"msg": "correlation"}).outcome == outcome
 
 
 def test_counting_blames_no_send_if_a_key_may_identify_it(tmp_path):

@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from typing import Any
 
-from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name
+from dscheck.traces.logs.meaning.vocabulary import ALIASES, Meaning, plain_name
 from dscheck.traces.logs.plain.messages import at_merges, read_messages
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
 from dscheck.traces.logs.plain.times import counts_ticks
@@ -54,6 +54,7 @@ def recognize_clocks(survey: Survey, messages: Events | None, nodes: dict[int, s
     has_native_kinds = messages is None or (
         messages.column.key.lower() == "kind" and {value.lower() for value in messages.names} <= {"send", "recv"}
     )
+    has_native_ids = not sources.get("msg") or _readers_find_ids(survey)
     return Topic(
         CLOCKS,
         rules,
@@ -62,9 +63,18 @@ def recognize_clocks(survey: Survey, messages: Events | None, nodes: dict[int, s
         messages,
         sources,
         has_native_events=has_native_kinds,
-        is_native=has_native_kinds and (has_native_clocks or bool(guessed)),
+        is_native=has_native_kinds and has_native_ids and (has_native_clocks or bool(guessed)),
         is_weak=not (is_strong or is_asked),
     )
+
+
+def _readers_find_ids(survey: Survey) -> bool:
+    """Return whether the ordinary readers have a key for the ids of the messages."""
+    if "msg" in survey.stated.fields:
+        return "recv_msg" not in survey.stated.fields
+    columns = (survey.columns[key] for key in survey.keys if "." not in key)
+    named = (column for column in columns if plain_name(column.key) in ("msg", *ALIASES["msg"]))
+    return any(column.is_scalar_at(column.values) for column in named)
 
 
 def vector_of(value: Any) -> dict[str, int] | list[int] | None:

@@ -1,16 +1,18 @@
 """Finds the keys that may identify a message, also within objects such as `{"message": {"id": 7}}`."""
 
 from collections.abc import Iterator
+from typing import Any
 
 from dscheck.traces.logs.meaning.vocabulary import MESSAGE_IDS, MESSAGE_OBJECTS, plain_name, rank_of_key, words_in
 from dscheck.traces.logs.plain.records import path_of
 from dscheck.traces.logs.plain.survey import Column, Survey
 
 _MAX_DEPTH = 4
+_MAX_PARTS = 3  # of an id that is a list, such as a sender and a number
 
 
 def columns_with_members(survey: Survey) -> list[Column]:
-    """Return the logged keys, and the members of all objects except vector clocks."""
+    """Return the logged keys, and the members of all objects and short lists except vector clocks."""
     found = {key: survey.columns[key] for key in survey.keys}
     for key in survey.keys:
         for member in _members(survey.columns[key], _MAX_DEPTH):
@@ -23,9 +25,7 @@ def _members(column: Column, depth: int) -> Iterator[Column]:
         return
     members: dict[str, Column] = {}
     for row, value in column.values.items():
-        if not isinstance(value, dict):
-            continue
-        for key, member in value.items():
+        for key, member in _entries(value).items():
             if key not in members:
                 members[key] = Column(f"{column.source}.{path_of(key)}", {})
             if member not in (None, ""):
@@ -33,6 +33,12 @@ def _members(column: Column, depth: int) -> Iterator[Column]:
     for inner in members.values():
         yield inner
         yield from _members(inner, depth - 1)
+
+
+def _entries(value: Any) -> dict[str, Any]:
+    if isinstance(value, list) and len(value) <= _MAX_PARTS:
+        return {str(index): entry for index, entry in enumerate(value)}
+    return value if isinstance(value, dict) else {}
 
 
 def is_in_message(column: Column) -> bool:
