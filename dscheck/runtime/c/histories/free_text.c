@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define MAX_NUMBER_DIGITS 8
+#define MAX_BEFORE_TIME 40 /* bytes of a date before its first colon */
 
 /* The classes of bytes. Each includes those before it. */
 enum { LOWER = 1, LETTER, ALPHANUMERIC, IN_WORD, IN_PROSE, OTHER };
@@ -131,6 +132,19 @@ static uint8_t kind_of_word(const uint8_t *start, const uint8_t *end)
     return is_number && at == end ? SLOT_NUMBER : SLOT_WORD;
 }
 
+/* Return the end of an unquoted value that may be a date, such as `Fri Mar 14 10:00:01 UTC 2025`, or else null.
+ * Only several words together make a date, so the trials of single slots would miss it. */
+static const uint8_t *end_of_date(const struct scan *scan, const uint8_t *start)
+{
+    for (const uint8_t *at = start; at - start < MAX_BEFORE_TIME; at++) {
+        if (scan->classes[*at] > IN_PROSE && *at != ' ')
+            break;
+        if (is_digit(at[0]) && at[1] == ':' && is_digit(at[2]) && is_digit(at[3]) && !is_digit(at[4]))
+            return after_kept(scan, at, end_of_prose(scan, at), 1);
+    }
+    return NULL;
+}
+
 enum place { ELSEWHERE, AFTER_KEY, UNQUOTED_IN_OBJECT };
 
 static enum place place_of(const struct scan *scan, const uint8_t *at)
@@ -158,6 +172,9 @@ static struct piece piece_at(const struct scan *scan, const uint8_t *start, bool
     uint8_t before = start > scan->line ? start[-1] : ' ';
     if ((before == ' ' || before == '"') && begins_prose(scan, start))
         return (struct piece){start, end_of_prose(scan, start), SLOT_PROSE};
+    const uint8_t *date_end = before == '=' ? end_of_date(scan, start) : NULL;
+    if (date_end)
+        return (struct piece){start, date_end, 0};
     struct piece word = {start, skip(scan, start, IN_WORD), 0};
     enum place place = place_of(scan, start);
     bool is_in_time = (*word.end == ':' && is_digit(word.end[1])) || (before == ':' && place == ELSEWHERE);

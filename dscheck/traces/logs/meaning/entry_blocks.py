@@ -88,7 +88,10 @@ class EntryBlock:
         for phrase in _PHRASES:
             yield from np.flatnonzero(counts[phrase]).tolist()
         with_loss_word = np.flatnonzero(np.any([counts[word] for word in LOSS_WORDS], axis=0)).tolist()
-        yield from (at for at in with_loss_word if reports_lost_lines(self.lines[at].lower()))
+        for at in with_loss_word:
+            # An escape hides where a word begins, as in Docker's `WARN\t12 lines dropped`.
+            if "\\" in self.lines[at] or reports_lost_lines(self.lines[at].lower()):
+                yield at
 
     def words_in_texts(self, words: Iterable[str]) -> Mapping[str, Bytes]:
         """Like `words_in_lines`, for the texts."""

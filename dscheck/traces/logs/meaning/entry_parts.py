@@ -81,7 +81,7 @@ def corrected_times(plan: ShapePlan, name: Hashable, shape: Shape) -> list[Any]:
 
 def _order_keys(native: Mapping[str, Any]) -> str:
     """Return the native fields that may order events. That depends on their values, as in `seq=4` and `seq=first`."""
-    return " ".join(key for key in sorted(ORDER_KEYS) if key in native and is_valid(key, native[key]))
+    return " ".join(key for key in (*sorted(ORDER_KEYS), "msg") if key in native and is_valid(key, native[key]))
 
 
 def _stands_alone(line: str, text: str, envelope: Mapping[str, Any]) -> bool:

@@ -16,7 +16,7 @@ Texts = Mapping[bytes, bytes]  # by the two bytes of a slot
 _NUMBERS = ("1", "0", "12", "2025", "1.0", "1.50", "12345678.5")
 _WORDS = (
     *("word", "1x", "007", "3ms", "é"),
-    *("ERROR", "error", "E", "a.b.SomeError"),  # levels, loggers and exceptions
+    *("ERROR", "error", "E", "a.b.C", "a.b.SomeError"),  # levels, loggers and exceptions
     *("2025-03-14", "Mar", "CET", "pm"),  # parts of a time
     *("leader", "TRUE", "send", "crash", "ok", "stdout", "previous"),  # values that make or order events
 )
@@ -63,7 +63,7 @@ def trials(slots: Iterable[bytes], writer_names: Iterable[str]) -> Iterator[Text
     Args:
         writer_names: the names in the line. One with which the message begins may be no name, but its first word.
     """
-    first_words = [f"{name} word" for name in writer_names if name.isalpha() and name[1:].islower()]
+    first_words = [f"{name}s word" for name in writer_names if name.isalpha() and name[1:] == name[1:].lower()]
     choices = {}
     for slot in slots:
         of_prose = [text for kind, texts in _PROSE.items() if kind <= slot[0] for text in texts]

@@ -11,7 +11,9 @@ from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.shape_plans import ShapePlans
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
 from dscheck.traces.logs.syntax.files.sources import LineBlock
+from dscheck.traces.logs.syntax.service_logs.log_lines import split_prefix
 from dscheck.traces.logs.syntax.shapes import word_counts
+from dscheck.traces.logs.syntax.signals import reports_lost_lines
 from tests.support.fixtures.sweeps import further_seeds
 
 # `~` stands for some words, and `^` for one.
@@ -31,16 +33,31 @@ PREAMBLES = [
     "1773482401 ",
     "INFO:root:",
     "10.0.0.1 - ^ [14/Mar/2026:10:00:01 +0000] ",
+    "2026-03-14 10:00:01.250  INFO 71 --- [Test worker] ^    : ",
+    "10:00:01.250 [Test worker] INFO  ^ - ",
+    "2026-03-14T10:00:01.250Z\tINFO\t^\t",
+    "2026/03/14 10:00:01 worker ",
+    "2026-03-14 10:00:01 INFO [a] ",
+    "2026-03-14 10:00:01 INFO state: ",
+    "[web app] [~] ",
     "",
 ]
-BODIES = ["~", "~ (~) ~", "~ [^] ~", "~ '^' ~", '~ {"^": 1, "b": "^"}', "~: ~", "~ K=^", "~ K=^ ~ K=^", 'K=^ K="~" ~']
+BODIES = [
+    *("~", "~ (~) ~", "~ [^] ~", "~ '^' ~", '~ {"^": 1, "b": "^"}', "~: ~", "~ - ~", "~ | ~"),
+    *("~ K=^", "~ K=^ ~ K=^", 'K=^ K="~" ~', "~ K=~", "~ {'K': '^', 'K': N}", "~ Job(K=^, K=~)"),
+]
 KEYS = "user node role term kind msg seq level pid action hold type tz date time host value lock stream"
 WORDS = """
 job done alice Alice worker ok send recv leader Leader follower crash true None null nil info error Error warn
 ERROR INFO E W I - -- > | : 0 1 7 12 007 2026 1.0 1.50 -3 1e5 1773482401 3ms n1 7f3a9c01 a.b.C a.b.PayError app:
 app[7]: 10:00:01 10:00 2026-03-14 2026-03-14T10:00:01Z 14/Mar/2026 Mar Sat pm UTC CET +0100 10.0.0.1:80 previous
 old stdout é 世界 a\u00a0b done. done, it's Caused by: dropped lines became elected MainThread
-"""
+acquired a::b Main$1 a/b.go:7 +0000 PM 完成，重试 🚀 упал
+"""  # noqa: RUF001 - Chinese has its own comma.
+PHRASES = [
+    *("Sat Mar 14 10:00:01 UTC 2026", "14 Mar 2026 10:00:01 GMT", "Mar 14, 2026 10:00:01 AM"),
+    *("2026-03-14 10:00:01 +0000 UTC", "12 lines dropped", "message repeated 2 times"),
+]
 
 
 def random_layout(chance):
@@ -64,7 +81,7 @@ def random_layout(chance):
 
 
 def random_line(chance, layout):
-    vocabulary = re.split("[ \n]", WORDS.strip())
+    vocabulary = re.split("[ \n]", WORDS.strip()) + PHRASES
 
     def words(count):
         return " ".join(chance.choice(vocabulary if chance.random() < 0.3 else vocabulary[:3]) for _ in range(count))
@@ -92,7 +109,9 @@ def compare(lines):
         for row, index in enumerate(shape.indices.tolist()):
             found = parse(lines[index].encode())
             if found is None:
-                assert index in about_others or "dropped" in lines[index], lines[index]
+                text = split_prefix(lines[index])[1].lower()
+                is_harmless = "dropped" in text and not reports_lost_lines(text)
+                assert index in about_others or is_harmless, lines[index]
             else:
                 assert repr({name: column[row] for name, column in columns.items()}) == repr(found[1]), lines[index]
     return sum(len(shape.indices) for shape, _ in planned)
