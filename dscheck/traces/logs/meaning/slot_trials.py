@@ -24,8 +24,7 @@ _PROSE = {
     SlotKind.PROSE: (
         *("word", "word " * 100 + "word", "became leader", "word previous"),
         *("Error", "error word", "word ERROR word", "word word ERROR"),  # levels
-        *("word 12 word", "word word 12 word"),  # the program and the process of RFC 5424
-        *("pm word", "Mar 14 2025", "word 2025-03-14 word"),  # parts of a time
+        *("pm word", "Mar 14 2025", "word 2025-03-14 word"),  # parts of a time, or RFC 5424's program and process
     ),
     SlotKind.PROSE_WITH_MARKS: (
         *("word - ERROR word", "word word - ERROR", "word a.b: word", "word word:"),

@@ -6,14 +6,19 @@ import re
 
 import pytest
 
+from dscheck.traces.events.arrays import np
 from dscheck.traces.logs.meaning.entry_blocks import ABOUT_OTHER_LINES, EntryBlock, PlannedLines
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.shape_plans import ShapePlans
+from dscheck.traces.logs.meaning.slot_trials import SLOT
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
+from dscheck.traces.logs.readers.export_blocks import suits_export
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.service_logs.log_lines import split_prefix
 from dscheck.traces.logs.syntax.shapes import word_counts
 from dscheck.traces.logs.syntax.signals import reports_lost_lines
+from dscheck.traces.native.library import native_library
+from dscheck.traces.native.line_shapes import MAX_SLOTS, FreeText, SlotKind
 from tests.support.fixtures.sweeps import further_seeds
 
 # `~` stands for some words, and `^` for one.
@@ -33,13 +38,13 @@ PREAMBLES = [
     "1773482401 ",
     "INFO:root:",
     "10.0.0.1 - ^ [14/Mar/2026:10:00:01 +0000] ",
-    "2026-03-14 10:00:01.250  INFO 71 --- [Test worker] ^    : ",
-    "10:00:01.250 [Test worker] INFO  ^ - ",
+    "2026-03-14 10:00:01.250  INFO 71 --- [    Test worker] ^    : ",
+    "10:00:01.250 [    Test worker] INFO  ^ - ",
     "2026-03-14T10:00:01.250Z\tINFO\t^\t",
     "2026/03/14 10:00:01 worker ",
     "2026-03-14 10:00:01 INFO [a] ",
     "2026-03-14 10:00:01 INFO state: ",
-    "[web app] [~] ",
+    "[ web app] [~] ",
     "",
 ]
 BODIES = [
@@ -52,11 +57,11 @@ job done alice Alice worker ok send recv leader Leader follower crash true None 
 ERROR INFO E W I - -- > | : 0 1 7 12 007 2026 1.0 1.50 -3 1e5 1773482401 3ms n1 7f3a9c01 a.b.C a.b.PayError app:
 app[7]: 10:00:01 10:00 2026-03-14 2026-03-14T10:00:01Z 14/Mar/2026 Mar Sat pm UTC CET +0100 10.0.0.1:80 previous
 old stdout é 世界 a\u00a0b done. done, it's Caused by: dropped lines became elected MainThread
-acquired a::b Main$1 a/b.go:7 +0000 PM 完成，重试 🚀 упал
-"""  # noqa: RUF001 - Chinese has its own comma.
+acquired a::b Main$1 a/b.go:7 +0000 PM 🚀 упал
+"""
 PHRASES = [
     *("Sat Mar 14 10:00:01 UTC 2026", "14 Mar 2026 10:00:01 GMT", "Mar 14, 2026 10:00:01 AM"),
-    *("2026-03-14 10:00:01 +0000 UTC", "12 lines dropped", "message repeated 2 times"),
+    *("2026-03-14 10:00:01 +0000 UTC", "完成，重试", "12 lines dropped", "message repeated 2 times"),
 ]
 
 
@@ -94,15 +99,18 @@ def random_line(chance, layout):
     return "".join(holes[one]() if one in holes else one for one in layout)
 
 
+def planned_lines(lines):
+    block = LineBlock("".join(f"{line}\n" for line in lines).encode(), 1, len(lines))
+    with fast_path(AT_ONCE):
+        plans = ShapePlans(EntryParts())
+    plans.min_lines = 4
+    return PlannedLines(block, plans.of(block), word_counts(block.data, ABOUT_OTHER_LINES), False)
+
+
 def compare(lines):
     """Return how many lines have a plan."""
     parse = EntryParts()
-    block = LineBlock("".join(f"{line}\n" for line in lines).encode(), 1, len(lines))
-    with fast_path(AT_ONCE):
-        plans = ShapePlans(parse)
-    plans.min_lines = 4
-    planned = plans.of(block)
-    counts = word_counts(block.data, ABOUT_OTHER_LINES)
+    block, planned, counts, _ = planned_lines(lines)
     for shape, plan in planned:
         columns = {name: plan.copied(name, shape) for name in plan.parts}
         about_others = set(EntryBlock(PlannedLines(block, [(shape, plan)], counts, False)).about_other_lines())
@@ -125,3 +133,114 @@ def test_plans_agree_with_the_general_reader(seeds):
         layout = random_layout(chance)
         planned += compare([random_line(chance, layout) for _ in range(200)])
     assert planned > 20 * len(seeds)
+
+
+def in_docker(text):
+    return json.dumps({"log": f"{text}\n", "stream": "stdout", "time": "2026-03-14T10:00:01.25Z"})
+
+
+def in_json(members):
+    return f'{{"time": "2026-03-14T10:00:01Z", "level": "info", {members}}}'
+
+
+# A layout, its usual text, and a text that the general reader does not merely copy.
+DECIDING = {
+    "fraction as a sequence number": ("10:00:01 INFO [n1] job done seq=~", "4", "4.5"),
+    "duration under the key of a time": ("10.0.0.1 - - [14/Mar/2026:10:00:01 +0000] job done time=~", "n1", "3ms"),
+    "sequence number with zeros": ("10:00:01 INFO [n1] job done seq=~", "first", "007"),
+    "error of a clock": ("10:00:01 INFO [n1] job done ts_err=~", "high", "3ms"),
+    "logical clock in a message": (in_json('"msg": "job done lc=~"'), "german", "007"),
+    "level in brackets": ("10:00:01 [ web app] [~] job done", "shop", "error"),
+    "logger after a thread with a space": (
+        "10:00:01  INFO 71 --- [    Test worker] ~    : job done",
+        "shop",
+        "a.b.Pay",
+    ),
+    "zone in a field": ('time="2026-03-14 10:00:01" level=info msg=done tz=~', "home", "CET"),
+    "kind of an event": (in_json('"msg": "done", "kind": "~"'), "Deployment", "send"),
+    "message id with a space": (in_json('"kind": "send", "msg": "~"'), "sending vote", "ping 12"),
+    "one word before a level": ("[n1] 10:00:01 (x) ~ [error] done", "job is done", "shop"),
+    "former value": ("10:00:01 INFO [n1] term=2 ~ term=2", "same as", "as previous"),
+    "level after a word": ("10:00:01 [n1] ~", "job is done", "shop ERROR failed"),
+    "process of RFC 5424": ("10:00:01 INFO [n1] ~ [meta] done", "job is done", "host app 71 id"),
+    "afternoon": ("INFO [n1] 10:00:01 ~", "job done", "pm done"),
+    "first word as a logger": ("10:00:01 INFO [alice] ~", "job done", "alice left"),
+    "first letter as a logger": ("10:00:01 INFO [a] ~", "job done", "acquired it"),
+    "object after a colon": ('10:00:01 INFO [n1] (x) ~{"id": 7}', "job done - bye", "job has payload:"),
+    "process before dashes": ("10:00:01 INFO [n1] ~", "job done - bye", "app 71 - - done"),
+    "compact date beside a port": ("[n1] a b c ~", "job done at db:8080", "job ERROR 20260314T100001 db:8080"),
+    "time after a level": ("[n1] a b c ~", "job done at 10:00", "job ERROR 2026-03-14 10:00:01 failed"),
+    "time after the preamble": ("[n1] INFO ~ ts=3", "job done at 10:00", "Mar 14 10:00:01 done"),
+    "date of Java": ("10:00:01 INFO [n1] granted until=~", "now and then", "Sat Mar 14 10:00:01 UTC 2026"),
+    "date of Go": ("10:00:01 INFO [n1] granted until=2026-03-14 10:00:01 ~", "x7 x8", "+0000 UTC"),
+    "lost lines": ("10:00:01 INFO [n1] ~", "job done", "just dropped 12 lines"),
+    "lost lines after an escape": (in_docker("10:00:01\tWARN\tmain.go:7\t12 ~"), "rows written", "log lines dropped"),
+    "repeated line": ("Mar 14 10:00:01 host app[71]: ~", "job done", "last message repeated 2 times"),
+    "cause of an exception": ("Caused ~", "in: part", "by: timeout"),
+    "chained exception": ("The above ~", "job is done", "exception was the direct cause"),
+}
+
+
+@pytest.mark.parametrize("name", DECIDING)
+def test_text_that_decides_the_reading_is_not_copied(name):
+    layout, usual, deciding = DECIDING[name]
+    assert compare([layout.replace("~", usual)] * 4 + [layout.replace("~", deciding)] * 4) >= 4
+
+
+CUTS = {
+    "7 INFO [n1] job 7 is done user=bob n=1.5": "7 INFO [n1] <PROSE> user=<WORD> n=<NUMBER>",
+    "job done key =a": "<PROSE> key =<WORD>",
+    "key =a": "key =<WORD>",
+    '{"a b": "x", "n": 7, "m": 1e5, "t": true}': '{"a b": "<WORD>", "n": <NUMBER>, "m": 1e5, "t": true}',
+    "a=null b=007 c=1773482401 d=x.": "a=null b=<WORD> c=1773482401 d=<WORD>.",
+    "None left": "None <PROSE>",
+    "job done app[7]": "<PROSE> <WORD>[<NUMBER>]",
+    "job done\u00a0x": "<PROSE>\u00a0x",
+    "job done\u2028x": "<PROSE>\u2028x",
+    r"job done (\n7) (#012) (10:00)": r"<PROSE> (\n7) (#012) (10:00)",
+    "job done - bye": "<PROSE_WITH_MARKS>",
+    "job done: bye": "<PROSE_WITH_MARKS>",
+    "job done db:8080": "<PROSE_WITH_PORT>",
+    "job done 10:00": "<PROSE_WITH_TIME>",
+    "at=Mar 14 10:00:01 UTC job done": "at=Mar 14 10:00:01 UTC <PROSE>",
+    "n=1 " * (MAX_SLOTS + 1): "n=<NUMBER> " * MAX_SLOTS + "n=1 ",
+    "long " * 500: "long " * 500,
+}
+
+
+@pytest.mark.parametrize("line", CUTS, ids=lambda line: line[:30])
+def test_only_free_text_is_cut(line):
+    text = np.frombuffer(f"{line}\n".encode(), np.uint8)
+    cut = FreeText(native_library(), text, np.array([0, len(text)]), np.arange(1), bytes(MAX_SLOTS)).cut.tobytes()
+    assert SLOT.sub(lambda slot: f"<{SlotKind(slot[0][0]).name}>".encode(), cut).decode() == f"{CUTS[line]}\n"
+
+
+@pytest.mark.parametrize(
+    ("payload", "suits"),
+    [
+        ("10:00:01 INFO job done", True),
+        ('{"time": "2026-03-14T10:00:01Z", "msg": "job done"}', True),
+        ("web-1  | 10:00:01 INFO job done", False),
+        ('{"time": "2026-03-14T10:00:01Z", "msg": "job done node=n1"}', False),
+        (
+            '{"time": "2026-03-14T10:00:01Z", "nodeName": "m", "podName": "p", "namespace": "n", "containerName": "c"}',
+            False,
+        ),
+        ("job done time=2026-03-14T10:00:01Z", False),
+        ('{"time": null, "msg": "job done"}', False),
+    ],
+)
+def test_payload_that_a_collector_would_change_is_read_alone(payload, suits):
+    ((_, plan),) = planned_lines([payload] * 4).planned
+    assert suits_export(plan) == suits
+
+
+def test_each_reader_sees_one_line_of_each_plan():
+    lines = planned_lines(["10:00:01 INFO [n1] job done"] * 4 + ["10:00:01 INFO [n1] job done user=bob"] * 4)
+    shown = []
+    for reader, stop in (("first", 4), ("first", 8), ("first", 8), ("second", 8)):
+        block = EntryBlock(lines)
+        block.irregular.clear()
+        block.show_examples(np.arange(1, stop), reader)
+        shown.append(block.irregular)
+    assert shown == [{1}, {4}, set(), {1, 4}]
