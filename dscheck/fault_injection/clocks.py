@@ -96,7 +96,7 @@ class Clocks(Resource):
                 if "ts" in template.exact.groupindex or any(field.key == "ts" for field in template.fields):
                     problem = f"names a rule file whose event `{name}` (line {template.line}) takes `ts` from its "
                     problem += "line, but the fault `clock` shifts that time"
-                    remedy = "rename or remove that field; `ts` is then the true time of the line"
+                    remedy = "rename or remove that field; `ts` is then the real time of the line"
                     return ConfigProblem("verify", problem, remedy)
         return None
 

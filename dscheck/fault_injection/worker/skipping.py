@@ -1,7 +1,7 @@
 """Decides whether a run skips its idle time, and says afterwards what the user should know about that.
 
 `skip_idle_time` only makes a run faster, so it is never a reason to refuse one. If anything is missing, the run goes on
-in true time, with a note such as:
+in real time, with a note such as:
 
     Idle time could not be skipped: `server` uses the signal SIGURG.
 """
@@ -29,7 +29,7 @@ from dscheck.run_results.runs import RunOutcome, RunVerdict
 
 _OBSTRUCTED_SHARE = 0.5  # of a run's true duration, from which the obstacle is named
 _BUSY_SECONDS = 5  # A longer run that has skipped less than a second says why.
-_LONG_SECONDS = 30  # A longer run in true time may suggest skipping,
+_LONG_SECONDS = 30  # A longer run in real time may suggest skipping,
 _SLEEPY_SHARE = 0.05  # if its processes have used less than this share of one core.
 _WITHOUT_LIBRARY = "without LD_PRELOAD"  # the end of that obstacle in runtime/wall_clock/idleness.c
 _STATIC_ADVICE = " Link programs dynamically: omit -static, or for Go use `go build -buildmode=pie`."
@@ -105,7 +105,7 @@ def _obstacle_to_skipping(config: RunConfig) -> str:
     """Return why no run of this file can skip on this system, or nothing. Raise `UserError` if there is no library."""
     for kind, commands in config.faults.commands.items():
         if kind in config.faults.kinds and (tool := _NETWORK_TOOL.search(" ".join(commands))):
-            return f"the fault `{kind}` uses `{tool[1]}`, whose effect on packets is in true time"
+            return f"the fault `{kind}` uses `{tool[1]}`, whose effect on packets is in real time"
     preloading.library()
     if not linux.LISTS_CHILDREN:
         return "this kernel does not list the children of a process"
@@ -148,7 +148,7 @@ def _program_of(pid: int) -> Path:
 
 
 def _would_gain(config: RunConfig, cluster: Cluster, seconds: float) -> bool:
-    """Return whether the processes of a run in true time have mostly slept, and nothing is known to prevent jumps."""
+    """Return whether the processes of a run in real time have mostly slept, and nothing is known to prevent jumps."""
     pids = _process_ids(cluster)
     ended = os.times()
     cpu_seconds = ended.children_user + ended.children_system + sum(map(linux.cpu_seconds, pids))

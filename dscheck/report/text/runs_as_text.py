@@ -211,10 +211,10 @@ def details_of(run: RunResult, report: RunReport, style: Style = plain) -> Itera
         yield _field("verify", dscheck_command("verify", arguments[:1], *arguments[1:]), style)
     yield _field("repeat", dscheck_command("run", [report.file], *report.repeat), style)
     if run.skipped_seconds >= 1:
-        yield _field("true time", dscheck_command("run", [report.file], *_in_true_time(report.repeat)), style)
+        yield _field("real time", dscheck_command("run", [report.file], *_in_real_time(report.repeat)), style)
 
 
-def _in_true_time(arguments: Sequence[str]) -> list[str]:
+def _in_real_time(arguments: Sequence[str]) -> list[str]:
     """Return the arguments of `dscheck run` with `skip_idle_time` turned off."""
     setting = "skip_idle_time=false"
     changed = [setting if word.partition("=")[0].strip() == "skip_idle_time" else word for word in arguments]

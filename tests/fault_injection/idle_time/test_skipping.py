@@ -94,7 +94,7 @@ def test_failure_has_a_command_for_true_time(tmp_path):
     node = "echo works; echo ready; sleep 50; echo goes wrong; exec sleep 100000"
     run = one_run(tmp_path, **LONG, nodes={"1": node}, faults={"kinds": ["pause"]})
     assert run.verdict.outcome is RunOutcome.FAILED
-    assert "true time dscheck run test.run.toml --set skip_idle_time=false" in text_of(run)
+    assert "real time dscheck run test.run.toml --set skip_idle_time=false" in text_of(run)
 
 
 def test_clock_fault_adds_to_the_clock_of_the_run(tmp_path):
