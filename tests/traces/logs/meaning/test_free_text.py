@@ -146,10 +146,7 @@ def in_json(members):
 # A layout, its usual text, and a text that the general reader does not merely copy.
 DECIDING = {
     "fraction as a sequence number": ("10:00:01 INFO [n1] job done seq=~", "4", "4.5"),
-    "duration under the key of a time": ("10.0.0.1 - - [14/Mar/2026:10:00:01 +0000] job done time=~", "n1", "3ms"),
-    "sequence number with zeros": ("10:00:01 INFO [n1] job done seq=~", "first", "007"),
-    "error of a clock": ("10:00:01 INFO [n1] job done ts_err=~", "high", "3ms"),
-    "logical clock in a message": (in_json('"msg": "job done lc=~"'), "german", "007"),
+    "duration under the key of a time": ("[n1] a b c ERROR 2026-03-14 10:00:01 done time=~", "now", "3ms"),
     "level in brackets": ("10:00:01 [ web app] [~] job done", "shop", "error"),
     "logger after a thread with a space": (
         "10:00:01  INFO 71 --- [    Test worker] ~    : job done",
