@@ -2,7 +2,7 @@
 
 The ordinary readers know much that a recognized mapping omits, such as histories. So their findings stay, and the
 recognized ones only add to them. What they accept stays accepted, unless the recognized events prove a violation,
-or an unread key may identify the messages that they could not compare.
+or show one if an unread key identifies the messages that they could not compare.
 """
 
 from dataclasses import replace

@@ -44,7 +44,7 @@ class _Pairing(NamedTuple):
 
 
 def unread_id(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
-    """Object if an unread key gives each receive one send, or if it only narrows them down but shows a violation."""
+    """Object to an acceptance that an unread key contradicts, or to another result if one gives each receive a send."""
     is_accepted = finding.outcome is TraceOutcome.ACCEPTED
     depends_on_pairs = finding.counts.get(UNPAIRED_RECEIVES) and (is_accepted or finding.kind in _OF_PAIRING)
     if topic.check != CLOCKS or not depends_on_pairs or "msg" in reading.options.fields:
@@ -53,9 +53,12 @@ def unread_id(finding: TraceFinding, topic: Topic, reading: Reading) -> Objectio
         return None
     messages = _Messages(reading.of_all_records)
     pairings = messages.pairings()
-    likely = next(filter(messages.is_exact, pairings), None)
-    if likely is None and is_accepted:
-        likely = next((one for one in pairings[:_MAX_TRIED] if _shows_violation(one, reading)), None)
+    exact = list(filter(messages.is_exact, pairings))
+    if is_accepted:  # If the trace is also right by the key, it does not matter whether that is an id.
+        tried = [*exact, *(one for one in pairings if one not in exact)][:_MAX_TRIED]
+        likely = next((one for one in tried if _may_show_violation(one, reading, is_exact=one in exact)), None)
+    else:
+        likely = next(iter(exact), None)
     if likely is None:
         return None
     problem = f"The send of some receive is not known, but `{likely.received.source}` may identify it."
@@ -69,11 +72,12 @@ def may_have_unread_id(recognition: Recognition) -> bool:
     return topic is not None and not topic.sources.get("msg") and bool(_Messages(recognition).pairings())
 
 
-def _shows_violation(pairing: _Pairing, reading: Reading) -> bool:
+def _may_show_violation(pairing: _Pairing, reading: Reading, *, is_exact: bool) -> bool:
     finding = reading.under(pairing.suggestion()).finding(CLOCKS)
-    return finding is not None and (
-        finding.outcome is TraceOutcome.REJECTED or finding.kind is FindingKind.UNCLEAR_CLOCK
-    )
+    if finding is None:
+        return is_exact
+    is_violated = finding.outcome is TraceOutcome.REJECTED or finding.kind is FindingKind.UNCLEAR_CLOCK
+    return is_violated or (is_exact and finding.outcome is not TraceOutcome.ACCEPTED)
 
 
 class _Messages:

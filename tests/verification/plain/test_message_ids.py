@@ -1,4 +1,4 @@
-"""Wherever a trace has the ids of its messages, a receive is compared with its own send, or the result is unknown.
+"""Wherever a trace has the ids of its messages, a receive is compared with its own send, or a faulty trace is unknown.
 
 Each trace sends at the clocks 4 and 6, and receives the second message at 7 if it is healthy, or at 5 if it is faulty.
 Without the ids, the faulty receive could be that of the first message.
@@ -77,17 +77,18 @@ def verified(path, *options):
 
 
 def followed(path):
-    """Return the result of the command that an unknown result suggests."""
+    """Return an acceptance, or else the result of the command that an unknown result suggests."""
     first = verified(path)
+    if first.outcome == "accepted":
+        return first
     assert first.outcome == "unknown"
     return verified(path, *shlex.split(first.command)[3:])
 
 
 def assert_paired(result, outcome):
-    """The verdict rests on no assumption, and a rejection blames the second send."""
+    """A rejection blames the second send."""
     (finding,) = (one for one in result.answered if one.check == "causality")
     assert finding.outcome == outcome
-    assert not finding.assumptions
     assert sorted(witness.node for witness in finding.core) == (
         [] if outcome == "accepted" else ["billing", "shipping"]
     )
@@ -96,7 +97,9 @@ def assert_paired(result, outcome):
 @TWINS
 @pytest.mark.parametrize("name", RECOGNIZED)
 def test_an_id_in_a_usual_place_is_read(name, clock, outcome, tmp_path):
-    assert_paired(verified(as_json(records(RECOGNIZED[name], clock), tmp_path)), outcome)
+    result = verified(as_json(records(RECOGNIZED[name], clock), tmp_path))
+    assert_paired(result, outcome)
+    assert not any(finding.assumptions for finding in result.answered)
 
 
 @TWINS
@@ -128,7 +131,7 @@ def test_an_id_beside_native_fields(keys, read, event, clock, outcome, tmp_path)
 @TWINS
 def test_an_id_in_a_list_of_native_dicts(clock, outcome):
     trace = with_native_keys(records(SUGGESTED["a number"], clock), "kind")
-    assert dscheck.verify(trace).outcome == "unknown"
+    assert dscheck.verify(trace).outcome == outcome.replace("rejected", "unknown")
     assert dscheck.verify(trace, fields={"msg": "correlation"}).outcome == outcome
 
 
