@@ -3,7 +3,7 @@
     python bench/idle_time.py [--baseline OTHER/bin/dscheck] [--runs 3] [--rows PATTERN ...] [RUN_FILE ...]
 
 The rows are the shipped examples, the table of `lock_run`, a program that cannot skip, two Go programs if `go` is
-installed, and the given run files. With `--baseline`, that program performs the runs in true time. CPU times include
+installed, and the given run files. With `--baseline`, that program performs the runs in real time. CPU times include
 the program under test. It needs user namespaces, `ip`, `perf`, and an idle machine.
 """
 
@@ -90,13 +90,13 @@ def compared(true_time: Sequence[float], skipping: Sequence[float]) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", type=Path, metavar="RUN_FILE", help="of further programs, without the key")
-    parser.add_argument("--baseline", help="another installation's dscheck, for the runs in true time")
+    parser.add_argument("--baseline", help="another installation's dscheck, for the runs in real time")
     parser.add_argument("--runs", type=int, default=3, help="each figure is the mean of so many seeds")
     parser.add_argument("--rows", nargs="+", default=["*"], metavar="PATTERN", help="only the rows with these titles")
     options = parser.parse_args()
     baseline = [options.baseline] if options.baseline else DSCHECK
     print(machine(), end="\n\n")
-    print("| | seconds: true time | skipping | ratio | CPU seconds: true time | skipping | ratio |")
+    print("| | seconds: real time | skipping | ratio | CPU seconds: real time | skipping | ratio |")
     print("|---|--:|--:|--:|--:|--:|--:|")
     with tempfile.TemporaryDirectory() as name:
         for row in rows(Path(name), options.files):

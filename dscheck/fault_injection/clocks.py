@@ -7,7 +7,7 @@ through LD_PRELOAD. That library adds an offset to each reading of the time of d
                             for each process id, which the library sets when that process maps the file
     wall_clock.so.starts    a record for each program that the node starts during a fault
 
-A program that has not loaded the library keeps the true time, and would survive the fault untested. Counting readings
+A program that has not loaded the library keeps the real time, and would survive the fault untested. Counting readings
 does not rule that out: in `date; ./server`, they may all be those of `date`. So each process of the node is examined.
 One that lives throughout the fault must be *connected*, which means that it has mapped the state file. One that starts
 meanwhile may be gone by the end, so its parent records the program and whether it passes LD_PRELOAD on.
@@ -59,7 +59,7 @@ _REMEDIES = {
 
 
 class UnshiftedProgram(NamedTuple):
-    """A program of a node that has kept the true time. `reason` follows its name, as `is linked statically` does."""
+    """A program of a node that has kept the real time. `reason` follows its name, as `is linked statically` does."""
 
     name: str
     reason: str
@@ -137,7 +137,7 @@ class Clocks(Resource):
         """See `NodeClock.restore`.
 
         Raises:
-            RunEnded: a program of the node has kept the true time.
+            RunEnded: a program of the node has kept the real time.
         """
         readings = self._clocks[node].restore()
         if program := self._clocks[node].unshifted_program(pids):
@@ -232,7 +232,7 @@ class NodeClock:
         self._unfit_at_start = list(self._unfit_among(self._unconnected_at_start))
 
     def restore(self) -> int:
-        """Let the clock jump to the true time, and return how often it has been read since `shift`."""
+        """Let the clock jump to the real time, and return how often it has been read since `shift`."""
         self._integers[_OFFSET] = 0
         return self._integers[_READINGS]
 

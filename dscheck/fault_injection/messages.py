@@ -97,7 +97,7 @@ class Job:
         config: the run file.
         seed: determines the faults.
         folder: the absolute path of an existing folder, for the log and the files of the processes.
-        deadline: when `--timeout` abandons the run, by `time.monotonic` of the main process, which is true time.
+        deadline: when `--timeout` abandons the run, by `time.monotonic` of the main process, which is real time.
     """
 
     config: RunConfig

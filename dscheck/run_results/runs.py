@@ -275,7 +275,7 @@ class RunResult:
     Attributes:
         log: the path of its `run.log`; empty if nothing was started, or if it was accepted and deleted.
         trace: the path of the file that was verified instead of the log, likewise.
-        seconds: its duration in true time.
+        seconds: its duration in real time.
         skipped_seconds: the idle time that it has skipped besides, with `skip_idle_time`.
         time_note: why it has skipped little or nothing, or that it could skip. Only the first run has each text.
         script: its faults as entries of `faults.script`.

@@ -1,6 +1,6 @@
 """What dscheck's own processes must know of a clock that skips idle time. In any other run, none of it has an effect.
 
-That clock is the true time plus an offset in a shared file. *The library*, `runtime/wall_clock`, is preloaded into each
+That clock is the real time plus an offset in a shared file. *The library*, `runtime/wall_clock`, is preloaded into each
 process, and adds the offset to its readings. The `timekeeper` process raises it whenever all threads of the run sleep.
 
 It sees only those threads. So a process that waits for anything outside the run must *hold* the clock:
@@ -86,7 +86,7 @@ def true_monotonic() -> float:
 def allow_lateness(seconds: float) -> None:
     """Let the next timeout of this thread expire that much later, if the time is skipped.
 
-    A loop that polls every 20 ms would otherwise need 500 jumps to skip 10 s. In true time, it polls as before.
+    A loop that polls every 20 ms would otherwise need 500 jumps to skip 10 s. In real time, it polls as before.
     """
     if _joined and (library := preloaded_library()):
         library.dscheck_allow_lateness(ctypes.c_int64(int(seconds * NANOSECONDS)))

@@ -55,7 +55,7 @@ class Timekeeper:
 
     @property
     def obstructed_seconds(self) -> float:
-        """The true time in which a sleeping process has prevented jumps."""
+        """The real time in which a sleeping process has prevented jumps."""
         return float(self._file.obstructed / run_clock.NANOSECONDS)
 
     @property

@@ -133,7 +133,7 @@ def enter_new_place(ports: range) -> bool:
 def hurry_tcp(*, is_place: bool) -> None:
     """Shorten the timers of TCP in the current private network, for a run that skips idle time.
 
-    They stay in true time. While the kernel delays an acknowledgement by 40 ms, such a run would skip many seconds.
+    They stay in real time. While the kernel delays an acknowledgement by 40 ms, such a run would skip many seconds.
 
     Raises:
         RunEnded: the system does not allow that.

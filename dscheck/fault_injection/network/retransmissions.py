@@ -1,6 +1,6 @@
-"""Makes up for the timers of TCP in a run that skips idle time, since the kernel counts true time.
+"""Makes up for the timers of TCP in a run that skips idle time, since the kernel counts real time.
 
-A partition of 13 s may take 0.3 s of true time. Left alone, the kernel would resend the lost data a little later, and
+A partition of 13 s may take 0.3 s of real time. Left alone, the kernel would resend the lost data a little later, and
 that would be wrong in two ways:
 
 - All threads sleep until then, so the run would skip many seconds, and a correct program could time out. So the clock

@@ -1,4 +1,4 @@
-/* Finds the timers of the kernel behind the descriptors of a sleeping process. They count true time, and no argument
+/* Finds the timers of the kernel behind the descriptors of a sleeping process. They count real time, and no argument
  * of a call shows them:
  *
  * - A timerfd that was armed without the C library, as by the crate `polling` of Rust.

@@ -62,7 +62,7 @@ struct watch {
     int last_id_file;
     long listed_after; /* the system's latest process id when the lists were known to be complete, or -1 */
     bool has_stopped_thread;
-    char obstacle[sizeof((struct run_file *)0)->obstacle]; /* why a sleeping process needs true time; or empty */
+    char obstacle[sizeof((struct run_file *)0)->obstacle]; /* why a sleeping process needs real time; or empty */
     int busy_thread;                                       /* the index of the one that most likely runs */
     int thread_count, process_count, network_count;
     struct thread threads[MAX_THREADS];

@@ -41,7 +41,7 @@ struct sleeper {
 
 enum veto_reason { KERNEL_TIMER, OWN_HANDLER };
 
-/* A process that needs true time, until a deadline by `run_time` or its end. `key` tells its timers apart. */
+/* A process that needs real time, until a deadline by `run_time` or its end. `key` tells its timers apart. */
 struct veto {
     _Atomic int32_t state;
     _Atomic int32_t process;
@@ -56,7 +56,7 @@ struct veto {
 /* The file that all processes of a run map. Times are in nanoseconds. Python knows the fields up to `obstacle`. */
 struct run_file {
     _Atomic int64_t skipped;
-    _Atomic int64_t obstructed; /* the true time in which obstacles have prevented jumps */
+    _Atomic int64_t obstructed; /* the real time in which obstacles have prevented jumps */
     _Atomic int64_t worker;     /* The process whose descendants are watched. Nothing is skipped while it is 0. */
     char obstacle[128];         /* the one that has lasted longest */
     _Atomic int64_t holds;      /* Nothing is skipped while this is above 0. */

@@ -1,4 +1,4 @@
-/* Tells the timekeeper until when each thread sleeps, and which processes need true time.
+/* Tells the timekeeper until when each thread sleeps, and which processes need real time.
  *
  * All of this may run in a signal handler or in an allocator, so it neither allocates nor locks. */
 #include "run_clock.h"
@@ -74,7 +74,7 @@ void set_veto(enum veto_reason reason, int64_t key, int64_t deadline)
         veto->state = WAITING;
         return;
     }
-    run->holds++; /* There is no room, so the rest of the run is in true time. */
+    run->holds++; /* There is no room, so the rest of the run is in real time. */
 }
 
 EXPORTED void dscheck_hold_clock(int change)

@@ -1,6 +1,6 @@
 /* The timekeeper: advances the clock of a run to the next deadline whenever all its threads sleep.
  *
- * Its process does not join the run, so its own waits are in true time. */
+ * Its process does not join the run, so its own waits are in real time. */
 #include "idleness.h"
 
 #include <poll.h>
@@ -100,7 +100,7 @@ static void free_dead_sleepers(struct watch *watch)
     }
 }
 
-/* --- Reasons to stay in true time --- */
+/* --- Reasons to stay in real time --- */
 
 static bool has_veto(struct watch *watch, int64_t now)
 {
@@ -119,7 +119,7 @@ static bool has_veto(struct watch *watch, int64_t now)
     return false;
 }
 
-/* If the queue of a listener is full, the kernel drops a connection request, and repeats it in true time after growing
+/* If the queue of a listener is full, the kernel drops a connection request, and repeats it in real time after growing
  * pauses. Python's `socketserver` has room for five. While a process is paused, a retry would probably fail again. */
 static bool awaits_connection(struct timekeeper *keeper)
 {
@@ -136,7 +136,7 @@ static bool awaits_connection(struct timekeeper *keeper)
         keeper->first_drop = 0;
         return false;
     }
-    strcpy(watch->obstacle, "the queue of a listening socket overflows, and TCP retries in true time");
+    strcpy(watch->obstacle, "the queue of a listening socket overflows, and TCP retries in real time");
     return true;
 }
 

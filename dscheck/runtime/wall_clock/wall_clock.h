@@ -1,7 +1,7 @@
 /* A library that `dscheck run` preloads into processes, to shift the wall clock of a node and to skip idle time.
  *
  * A time namespace shifts only the monotonic clocks, and only once, so this library replaces functions of the C library
- * instead. A clock shows the true time, plus what the run has skipped (see run_clock.h), plus the node's offset if it
+ * instead. A clock shows the real time, plus what the run has skipped (see run_clock.h), plus the node's offset if it
  * is the wall clock.
  *
  *   readings.c      adds both to each reading of a clock

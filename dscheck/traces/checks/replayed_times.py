@@ -39,7 +39,7 @@ class TimeUse(NamedTuple):
 
 
 def unless_replayed(finding: TraceFinding, trace: Trace, cache: GoCache, use: TimeUse) -> TraceFinding:
-    """Make a finding unknown if the current reading lacks the true times that it needs."""
+    """Make a finding unknown if the current reading lacks the real times that it needs."""
     replays = cache.of_events(trace)
     of_files = cache.of_files(trace).values()
     is_concerned = bool(of_files) if use.reads_ends else replays[use.events].any()

@@ -36,7 +36,7 @@ def with_true_times(report: TraceReport, again: TraceReport) -> TraceReport:
         else:
             unmatched.remove(second)
             traces.append(_completed(first, second))
-    # A test together with its subtests is reported only if it fails, which it may do only by the true times.
+    # A test together with its subtests is reported only if it fails, which it may do only by the real times.
     for result in unmatched:
         failed = {one.check for one in result.answered if one.outcome is not TraceOutcome.ACCEPTED}
         if failed & withheld:

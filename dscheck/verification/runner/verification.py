@@ -9,7 +9,7 @@ The terms are:
     finding     The outcome of one check or rule on one run, with its reason.
     review      Revises a finding with what its check could not know. The tables `OF_…` in `reviews` list them.
     pass        Reads all sources once, and decides their runs.
-    true times  Those that a Go test has logged itself, as opposed to those at which Go replays its cached output.
+    real times  Those that a Go test has logged itself, as opposed to those at which Go replays its cached output.
 
 A verdict can change at these steps, in this order, and at no other:
 
@@ -28,7 +28,7 @@ A verdict can change at these steps, in this order, and at no other:
 
     For the report, in `verify`
      9. If the rules and the other checks need a pass each, their findings are combined.
-    10. What a cached Go test has left unknown is decided in further passes, by the true times.
+    10. What a cached Go test has left unknown is decided in further passes, by the real times.
     11. `OF_A_REPORT` applies --finished, --durations and --strict.
 
     For plain traces, in `verification.plain`
@@ -103,7 +103,7 @@ def _verify_as_given(sources: Sequence[str | Trace], options: VerifyOptions, obs
             if isinstance(source, Trace):  # Its log will not be read, so the trace itself says what was cached.
                 go_cache.adopt(source)
         report = _by_rules_and_checks(sources, options, observer)  # steps 1 to 9
-        go_cache.omits_times = True  # From here on, readers see only the true times. That holds for quotations too.
+        go_cache.omits_times = True  # From here on, readers see only the real times. That holds for quotations too.
         if needs_true_times(report):  # step 10
             again = _by_rules_and_checks(sources, _with_time_left(options, start_time), observer)
             report = with_true_times(report, again)

@@ -1,4 +1,4 @@
-"""After a fault, TCP resends its data as late by the run's clock as it would in true time, and no later."""
+"""After a fault, TCP resends its data as late by the run's clock as it would in real time, and no later."""
 
 from math import inf
 from random import Random

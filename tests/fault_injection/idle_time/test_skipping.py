@@ -1,4 +1,4 @@
-"""Whole runs with `skip_idle_time`: they are fast, or say why not, and their faults work as in true time."""
+"""Whole runs with `skip_idle_time`: they are fast, or say why not, and their faults work as in real time."""
 
 import os
 import signal

@@ -1,6 +1,6 @@
 """Generates runs with or without a planted violation, and writes them as services would.
 
-A run is a list of facts with true times. Its verdict is known by construction, and no code of dscheck takes part in
+A run is a list of facts with real times. Its verdict is known by construction, and no code of dscheck takes part in
 writing it.
 """
 

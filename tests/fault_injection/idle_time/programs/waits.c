@@ -171,7 +171,7 @@ int main(int count, char **arguments)
         FOR(arguments[1], (wait_in_true_time(arguments[1]), 1));
         return 0;
     }
-    /* None of this may keep the run in true time. */
+    /* None of this may keep the run in real time. */
     alarm(WAIT);
     alarm(0);
     signal(SIGURG, SIG_DFL);
