@@ -128,7 +128,7 @@ class ShapePlans:
             is_read: which lines the caller does not merely count. A shape without any needs no experiments, which
                 take longer than reading a thousand lines.
         """
-        planned = []
+        planned: list[tuple[Shape, ShapePlan]] = []
         for shape in shapes_in(block, self.min_lines, cuts_free_text=True):
             plan = None if is_read is None or is_read[shape.indices].any() else self._without_parts(shape)
             planned += [(shape, plan)] if plan else self.planned(shape)
