@@ -59,6 +59,10 @@ jobs:
             etcd-server etcd-client redis-server postgresql zookeeper patroni python3-etcd \
             mariadb-server galera-4 rsync rabbitmq-server
       - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
       - name: Install dscheck, the clients and TLC
         run: |
           python3 -m venv /opt/venv

@@ -81,7 +81,7 @@ def test_sidecars_pass_in_pytest() -> None:
     assert "2 passed" in subprocess.run(command, capture_output=True, encoding="utf-8", check=False).stdout
 
 
-@pytest.mark.slow
+@pytest.mark.exempt(reason="runs a real program that needs Go 1.22, which Debian 12 lacks")
 @pytest.mark.skipif(shutil.which("go") is None, reason="Go is not installed")
 def test_new_runs_of_the_program_conform_only_without_the_bug(tmp_path: Path) -> None:
     program = tmp_path / "ledger.exe"

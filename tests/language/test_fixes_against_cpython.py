@@ -86,11 +86,6 @@ def wrongly_fixed_slips(seeds):
     return wrong
 
 
-def test_a_sample_of_processes_and_slips_gets_no_wrong_fix():
-    assert wrongly_fixed_programs(range(5)) == []
-    assert wrongly_fixed_slips(range(2)) == []
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(10), *further_seeds(0, 100)])
 def test_processes_and_slips_get_no_wrong_fix(seeds):

@@ -52,7 +52,9 @@ def random_trace(rng):
     return with_facts(trace, Fact.LOGGED_CRASHES) if rng.random() < 0.3 else trace
 
 
-@pytest.mark.parametrize("seeds", [range(500), *further_seeds(500, 9500)])
+@pytest.mark.parametrize(
+    "seeds", [range(200), pytest.param(range(200, 500), marks=pytest.mark.second_tier), *further_seeds(500, 9500)]
+)
 def test_bulk_check_changes_no_finding(seeds, monkeypatch):
     traces = [random_trace(Random(seed)) for seed in seeds]
     in_bulk = list(map(mutual_exclusion.check, traces))

@@ -28,6 +28,7 @@ def slow_functions():
     [
         pytest.param("not slow", ON_RAY, id="not slow"),
         pytest.param("in_ci", ON_RAY, id="in_ci", marks=[pytest.mark.slow, pytest.mark.in_ci]),
+        pytest.param("exempt", ON_RAY, id="exempt", marks=pytest.mark.exempt(reason="needs several real Ray nodes")),
         *(pytest.param("slow", f"{ON_RAY}::{name}", id=name, marks=pytest.mark.slow) for name in slow_functions()),
     ],
 )
