@@ -307,7 +307,7 @@ def test_a_killed_search_resumes_to_the_same_result(store: str, tmp_path: Path) 
 @pytest.mark.parametrize(("sanitizers", "workers"), [("address,undefined", ["3"]), ("thread", ["2"])])
 def test_sanitizers(tmp_path: Path, sanitizers: str, workers: list[str]) -> None:
     program = tmp_path / "loops"
-    flags = ("-O1", "-g", f"-fsanitize={sanitizers}", "-fno-sanitize-recover=all", "-DWORDS=2")
+    flags = ("-O0", "-g", f"-fsanitize={sanitizers}", "-fno-sanitize-recover=all", "-DWORDS=2")  # -O1 takes a minute
     sources = [*sorted(RUNTIME.glob("*/*.c")), MODELS / "liveness_driver.c"]
     command = ["gcc", *WARNINGS, *flags, "-I", str(RUNTIME), "-o", str(program), *map(str, sources)]
     subprocess.run(command, check=True, timeout=300)
