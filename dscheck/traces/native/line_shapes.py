@@ -1,7 +1,6 @@
-"""The bindings of `line_shapes.h`, `free_text.h` and `word_counts.h` in `runtime/c/histories`, which scan lines."""
+"""The bindings of `line_shapes.h` and `free_text.h` in `runtime/c/histories`, which find what lines have in common."""
 
 import ctypes
-from collections.abc import Iterable
 from enum import IntEnum
 from typing import Any, NamedTuple
 
@@ -12,7 +11,6 @@ MASK_OF_ID = 0xFF
 MAX_SLOTS = 64
 FIRST_SLOT = 0x80
 KEEP_ALL = 0xFF
-MIN_COUNTED_WORD = 3
 
 
 class SlotKind(IntEnum):
@@ -86,19 +84,6 @@ class FreeText:
         out = np.empty(_call(self.library.fill_slots, *arguments, 0), np.uint8)
         _call(self.library.fill_slots, *arguments, out)
         return out.tobytes()
-
-
-def count_words(library: ctypes.CDLL | None, text: Bytes, starts: Numbers, words: Iterable[str]) -> dict[str, Bytes]:
-    """Return how often each line of a text may have each word, up to 2. Case is ignored; a short word gets 2."""
-    lines = len(starts) - 1
-    found = dict.fromkeys(words, np.full(lines, 2, np.uint8))
-    if library is None:
-        return found
-    counted = [word for word in found if len(word) >= MIN_COUNTED_WORD]
-    table = np.array([word.encode().lower() + b"\0" for word in counted], bytes)
-    counts = np.zeros((len(counted), lines), np.uint8)
-    _call(library.count_words, text, starts, lines, table, len(counted), table.itemsize, counts)
-    return found | dict(zip(counted, counts, strict=True))
 
 
 def _call(function: Any, *arguments: int | Bytes | Numbers) -> int:

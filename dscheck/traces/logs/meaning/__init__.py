@@ -17,9 +17,12 @@ For rules, templates replace steps 4 and 5, and `detection.writers` applies step
 a named mapping in `mapping/systems` may supply.
 
 In a long log, most lines differ from an earlier one only in their data. `shape_plans` learns from the general reader
-where such lines have their parts, in any layout. `entry_blocks` then gives rules their columns, and
+where such lines have their parts, in any layout. `shaped_blocks` then gives rules their columns, and
 `readers.mapped.copied_events` gives the built-in checks theirs. Rules look only for their templates, so they need no
 prefilter, and their shapes also ignore the words of a message. `slot_trials` keeps that safe.
+
+Each logger, level and punctuation of a message still makes another shape, and a busy service has thousands. So rules
+read plain text and JSON with a message by `plain_lines` and `entry_blocks`, which depend on none of these.
 
 | A new logger's | goes in |
 |---|---|

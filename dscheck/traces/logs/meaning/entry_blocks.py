@@ -1,117 +1,49 @@
-"""A block of entries in any layout, whose columns are cut from the lines by the plans of their shapes.
+"""A block of entries as columns, and its implementation for JSON records. `plain_lines` has that for text.
 
-Only ordinary lines are read in this way. `entries` reads all others one by one, and is the reference.
+Only ordinary lines are read in this way. `entries` reads all others one by one, and is the reference for both kinds of
+block.
 """
 
-from collections import Counter
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
-from functools import cached_property
-from itertools import repeat
-from typing import Any, NamedTuple
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from itertools import filterfalse
+from typing import Any
 
-from dscheck.traces.events.arrays import Bytes, Marks, Numbers, np
-from dscheck.traces.logs.meaning.detection.writers import Writer
-from dscheck.traces.logs.meaning.entries import LogEntry
-from dscheck.traces.logs.meaning.entry_parts import corrected_times
-from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, WRITER, ShapePlan
+from dscheck.traces.logs.meaning.detection.log_fields import has_nested_fields
+from dscheck.traces.logs.meaning.detection.writers import Writer, writer_of
+from dscheck.traces.logs.meaning.entries import Layout, layout_of_keys, level_in
+from dscheck.traces.logs.meaning.inner_lines import HOST_OBJECTS, PAYLOAD_KEYS
+from dscheck.traces.logs.meaning.node_logs import process_id
 from dscheck.traces.logs.syntax.files.sources import LineBlock
-from dscheck.traces.logs.syntax.service_logs.log_lines import STACK_PHRASES, TIME
-from dscheck.traces.logs.syntax.shapes import Shape, word_counts
+from dscheck.traces.logs.syntax.json_text import object_or_none, repeated_keys
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import SYSLOG_ESCAPE
 from dscheck.traces.logs.syntax.signals import LOSS_WORDS, reports_lost_lines
 
-_PHRASES = ("message repeated", *STACK_PHRASES)
-ABOUT_OTHER_LINES = (*_PHRASES, *LOSS_WORDS)
-_Cut = Callable[[ShapePlan, Shape], list[Any]]  # gives a value for each line of a shape
-_NO_PLAN = -1
+_MARKS = ("\0", "\x1b", SYSLOG_ESCAPE, "message repeated")  # These change the text of a line.
+_KEYS_OF_OBJECTS = HOST_OBJECTS.union(PAYLOAD_KEYS)
+_SAMPLE = 50  # lines
 
 
-class PlannedLines(NamedTuple):
-    """What an `EntryBlock` is made from.
+class EntryBlock(ABC):
+    """Consecutive lines of a log. The methods take the indices of lines that are not irregular.
 
-    Attributes:
-        planned: some shapes of the block with their plans; at least one.
-        word_counts: those of the lines, for `ABOUT_OTHER_LINES` and all words that the caller will ask for.
-        prefers_preamble: as for `LogEntry.level`.
-    """
-
-    block: LineBlock
-    planned: Sequence[tuple[Shape, ShapePlan]]
-    word_counts: Mapping[str, Bytes]
-    prefers_preamble: bool
-
-
-class EntryBlock:
-    """Consecutive lines of a log. The methods take the indices of lines that are not irregular, in rising order.
+    Args:
+        unusual: the indices of the lines that the subclass cannot read.
 
     Attributes:
         texts: for each line, the text in which templates are searched.
-        words_in_lines: see `PlannedLines.word_counts`.
         irregular: the indices of the lines that must be read one by one. A caller may add more.
-        is_prose: as for a `LogEntry`. The lines of a less frequent style are irregular.
     """
 
-    def __init__(self, lines: PlannedLines) -> None:
-        block, planned, self.words_in_lines, prefers_preamble = lines
-        sizes: Counter[tuple[bool, str]] = Counter()
-        for shape, plan in planned:
-            sizes[self._style_of(plan.entry)] += len(shape.indices)
-        usual = max(sizes, key=sizes.__getitem__)
-        self.is_prose, self._time_key = usual
+    is_prose = False  # as for a `LogEntry`
+    has_all_fields = False  # whether it knows the pairs in each message without `read_fields`
+
+    def __init__(self, block: LineBlock, lines: list[str], texts: list[str], unusual: list[int]) -> None:
         self.first_line = block.first_line
-        self._block = block
-        self._level = "level of preamble" if prefers_preamble else "level"
-        self._planned = [(shape, plan) for shape, plan in planned if self._style_of(plan.entry) == usual]
-        self._plan_of = np.full(block.line_count, _NO_PLAN)  # for each line, its place in `_planned`
-        self._row_of = np.zeros(block.line_count, np.int64)  # and its row in that shape
-        for number, (shape, _) in enumerate(self._planned):
-            self._plan_of[shape.indices] = number
-            self._row_of[shape.indices] = np.arange(len(shape.indices))
-        self._has_whole_lines = all(
-            one.entry.texts[0] is one.entry.text and not one.envelope_size for _, one in planned
-        )
-        self.texts = self.lines if self._has_whole_lines else self._column(np.arange(block.line_count), _texts, "")
-        unusual = [*np.flatnonzero(self._plan_of == _NO_PLAN).tolist(), *self.about_other_lines()]
+        self.lines = lines
+        self.texts = texts
         # An unusual line may continue or repeat the one before it, also in the next block.
-        self.irregular = {*unusual, *(at - 1 for at in unusual if at), block.line_count - 1}
-
-    def _style_of(self, entry: LogEntry) -> tuple[bool, str]:
-        return entry.is_prose, entry.time_key
-
-    @cached_property
-    def lines(self) -> list[str]:
-        """The lines as they are in the file."""
-        return self._block.data.decode().split("\n")[:-1]
-
-    def about_other_lines(self) -> Iterator[int]:
-        """Yield the lines whose free text may report lost or repeated lines, or belong to a stack trace."""
-        counts = self.words_in_lines
-        for phrase in _PHRASES:
-            yield from np.flatnonzero(counts[phrase]).tolist()
-        with_loss_word = np.flatnonzero(np.any([counts[word] for word in LOSS_WORDS], axis=0)).tolist()
-        for at in with_loss_word:
-            # An escape hides where a word begins, as in Docker's `WARN\t12 lines dropped`.
-            if "\\" in self.lines[at] or reports_lost_lines(self.lines[at].lower()):
-                yield at
-
-    def words_in_texts(self, words: Iterable[str]) -> Mapping[str, Bytes]:
-        """Like `words_in_lines`, for the texts."""
-        if self._has_whole_lines:
-            return self.words_in_lines
-        return word_counts("\0".join((*self.texts, "")).encode(errors="surrogatepass"), words, "\0")
-
-    def show_examples(self, indices: Numbers, reader: Hashable) -> None:
-        """Make the first of some lines irregular for each plan, unless this reader has seen a line of the plan.
-
-        The general reader thereby learns every key, which lets it correct a rule that misspells one.
-        """
-        new = [number for number, (_, plan) in enumerate(self._planned) if reader not in plan.shown_to]
-        if not new:
-            return
-        numbers, firsts = np.unique(self._plan_of[indices], return_index=True)
-        for number, first in zip(numbers.tolist(), firsts.tolist(), strict=True):
-            if number in new:
-                self._planned[number][1].shown_to.add(reader)
-                self.irregular.add(indices.item(first))
+        self.irregular = {*unusual, *(at - 1 for at in unusual if at), len(lines) - 1}
 
     def irregular_lines(self, needs_next_line: Callable[[], bool]) -> Iterator[tuple[int, str]]:
         """Yield the irregular lines with their numbers.
@@ -127,115 +59,179 @@ class EntryBlock:
             yield self.first_line + selected, self.lines[selected]
             at = selected + 1
 
-    def regular(self, indices: Numbers) -> Numbers:
+    def regular(self, indices: Sequence[int]) -> list[int]:
         """Return the given indices without the irregular ones."""
-        return indices[self.are_regular(indices)]
+        return list(filterfalse(self.irregular.__contains__, indices))
 
-    def are_regular(self, indices: Numbers) -> Marks:
-        """Return which of some lines are not irregular."""
-        is_regular = np.ones(len(self._plan_of), bool)
-        is_regular[list(self.irregular)] = False
-        return is_regular[indices]
+    def show_examples(self, indices: Sequence[int], reader: Hashable) -> None:  # noqa: B027 - `MessageKeys` does it
+        """With `has_all_fields`, let the general reader see each key of some lines, to correct a misspelt rule."""
 
-    def undated(self) -> Numbers:
+    def undated(self) -> list[int]:
         """Return the regular lines of text that have no timestamp except that of their envelope."""
-        return self.regular(self._with_plan(lambda plan: self.is_prose and plan.entry.heading[1] is None))
+        return []
 
-    def _with_plan(self, is_wanted: Callable[[ShapePlan], bool]) -> Numbers:
-        numbers = [number for number, (_, plan) in enumerate(self._planned) if is_wanted(plan)]
-        return np.flatnonzero(np.isin(self._plan_of, numbers))
-
-    def numbers(self, indices: Numbers) -> Numbers:
+    def numbers(self, indices: Sequence[int]) -> list[int]:
         """Return the line numbers."""
-        return indices + self.first_line
+        first = self.first_line
+        return [first + at for at in indices]
 
-    def _column(self, indices: Numbers, cut: _Cut, default: Any = None) -> list[Any]:
-        plans = self._plan_of[indices]
-        column = np.full(len(indices), default, object)
-        for number in np.flatnonzero(np.bincount(plans[plans != _NO_PLAN])).tolist():
-            shape, plan = self._planned[number]
-            positions = np.flatnonzero(plans == number)
-            values = cut(plan, shape.only(self._row_of[indices[positions]]))
-            if len(positions) == len(indices):
-                return values
-            column[positions] = np.fromiter(values, object, len(positions))
-        return list(column)
+    def read_fields(self, indices: Sequence[int], are_plain: dict[tuple[str, ...], bool]) -> None:  # noqa: ARG002
+        """Parse pairs such as `job=7` in the messages of these lines. By default, mark the lines irregular instead.
 
-    def _part(self, indices: Numbers, name: Hashable) -> list[Any]:
-        return self._column(indices, lambda plan, shape: plan.copied(name, shape))
+        Args:
+            are_plain: the result of `are_plain_fields` for the keys of earlier lines. New keys are added.
+        """
+        self.irregular.update(indices)
 
-    def records(self, indices: Numbers) -> Sequence[Mapping[str, Any]]:
-        """Return the records."""
-        return self._column(indices, lambda plan, shape: _members(plan, RECORD, shape))
-
-    def fields(self, indices: Numbers) -> Sequence[Mapping[str, Any]]:
-        """Return the fields, including the pairs in the message of a record."""
-        return self._column(indices, lambda plan, shape: _members(plan, FIELD, shape))
-
-    def with_fields(self, indices: Numbers) -> Numbers:
-        """Return the lines that have any field."""
-        return np.intersect1d(indices, self._with_plan(lambda plan: bool(plan.keys(FIELD))), assume_unique=True)
-
-    def messages(self, indices: Numbers) -> list[str]:
-        """Return the messages, even if a field has that name."""
-        return self._part(indices, "message")
-
-    def processes(self, indices: Numbers) -> list[str]:
-        """Return the process ids, or empty strings."""
-        return self._part(indices, "process")
-
-    def streams(self, indices: Numbers) -> list[tuple[tuple[str, str], ...]]:  # noqa: ARG002 - for exports
+    def streams(self, indices: Sequence[int]) -> list[tuple[tuple[str, str], ...]]:  # noqa: ARG002 - for exports
         """Return the labels of the stream of each line, or nothing if the lines are not those of an export."""
         return []
 
-    def time_key(self, index: int) -> str:  # noqa: ARG002 - for Go's records
+    def fields(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records, with the labels of an export."""
+        return self.records(indices)
+
+    def messages(self, indices: Sequence[int]) -> list[str]:
+        """Return the messages, even if an export has a label of that name."""
+        return self.values(indices, "message", dict.get)
+
+    @abstractmethod
+    def records(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records, without the parts of a preamble."""
+
+    @abstractmethod
+    def with_fields(self, indices: Sequence[int]) -> list[int]:
+        """Return the lines that have any field."""
+
+    @abstractmethod
+    def processes(self, indices: Sequence[int]) -> list[str]:
+        """Return the process ids, or empty strings."""
+
+    @abstractmethod
+    def time_key(self, index: int) -> str:
         """Return where a line has its timestamp."""
-        return self._time_key
 
-    def times(self, indices: Numbers) -> list[Any]:
+    @abstractmethod
+    def times(self, indices: Sequence[int]) -> list[Any]:
         """Return the timestamps as they were written."""
-        if self._time_key == TIME:
-            return self._column(indices, lambda plan, shape: corrected_times(plan, "time", shape))
-        return self._part(indices, "time")
 
-    def writers(self, indices: Numbers) -> list[Writer]:
+    @abstractmethod
+    def writers(self, indices: Sequence[int]) -> list[Writer]:
         """Return the writers."""
-        return self._column(indices, _writers)
 
-    def values(self, indices: Numbers, name: str, member: Callable[[Any, str], Any]) -> list[Any]:
-        """Return the level, the message or a field, which `member` looks up in a record if it is nested."""
+    @abstractmethod
+    def values(self, indices: Sequence[int], name: str, member: Callable[[Any, str], Any]) -> list[Any]:
+        """Return the level, the message, or a field outside the message, which `member` looks up in a record."""
+
+
+class RecordBlock(EntryBlock):
+    """JSON records with one message and one timestamp each.
+
+    Args:
+        layouts: for the keys of the earlier records, their layout if it is ordinary. New keys are added.
+    """
+
+    def __init__(self, block: LineBlock, layouts: dict[tuple[str, ...], Layout | None]) -> None:
+        lines = block.data.decode().split("\n")[:-1]
+        self._records = [(line.startswith("{") and object_or_none(line)) or {} for line in lines]
+        self._layouts: dict[int, Layout] = {}
+        texts = [""] * len(lines)
+        unusual = []
+        for at, record in enumerate(self._records):
+            layout = layouts.get(keys := tuple(record))
+            line = lines[at]
+            text: Any = layout and record[layout.messages[0]]
+            has_plain_message = isinstance(text, str) and text.isprintable()  # not `"it failed\nTraceback"`
+            # An earlier record with these keys may have had `"data": null`.
+            has_objects = line.rfind("{") > 0 and _has_objects_to_lift(record)
+            is_ordinary = has_plain_message and not has_objects and not repeated_keys(line, record)
+            if layout and is_ordinary:
+                texts[at] = text
+                self._layouts[at] = layout
+            else:
+                unusual.append(at)
+                if keys not in layouts:
+                    layouts[keys] = _ordinary_layout(record)
+        super().__init__(block, lines, texts, unusual + marked_lines(block, lines))
+
+    def records(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records."""
+        return list(map(self._records.__getitem__, indices))
+
+    def with_fields(self, indices: Sequence[int]) -> list[int]:
+        """Return the lines that have any field."""
+        return [at for at in indices if self._layouts[at].fields]
+
+    def processes(self, indices: Sequence[int]) -> list[str]:
+        """Return the process ids."""
+        return list(map(process_id, self.records(indices)))
+
+    def time_key(self, index: int) -> str:
+        """Return the key of a timestamp."""
+        return self._layouts[index].times[0]
+
+    def times(self, indices: Sequence[int]) -> list[Any]:
+        """Return the timestamps."""
+        return [self._records[at][self._layouts[at].times[0]] for at in indices]
+
+    def writers(self, indices: Sequence[int]) -> list[Writer]:
+        """Return the writers."""
+        return [writer_of(self._records[at], self._layouts[at].writer) for at in indices]
+
+    def values(self, indices: Sequence[int], name: str, member: Callable[[Any, str], Any]) -> list[Any]:
+        """Return the level, the message or a field."""
         if name == "level":
-            return self._part(indices, self._level)
-
-        def cut(plan: ShapePlan, shape: Shape) -> list[Any]:
-            if name == "message" and plan.parts.get((FIELD, name)) is None:
-                return plan.copied(name, shape)
-            is_nested = (FIELD, name) not in plan.parts and member(plan.entry.fields(), name) is not None
-            if is_nested:
-                return [member(fields, name) for fields in _members(plan, FIELD, shape)]
-            return plan.copied((FIELD, name), shape)
-
-        return self._column(indices, cut)
+            keys = (self._layouts[at].levels for at in indices)
+            pairs = zip(self.records(indices), keys, strict=True)
+            return [record[own[0]] if len(own) == 1 else level_in(record) for record, own in pairs]
+        if name == "message":
+            return [self.texts[at] for at in indices]
+        return [member(self._records[at], name) for at in indices]
 
 
-def _texts(plan: ShapePlan, shape: Shape) -> list[str]:
-    return plan.copied("text", shape) if plan.parts else [""] * len(shape.indices)
+def marked_lines(block: LineBlock, lines: Sequence[str]) -> list[int]:
+    """Return the indices of the lines with escapes that change their text, or with a report of lost lines."""
+    marked = []
+    for mark in _MARKS:
+        if ord(mark[0]) in block.data and mark.encode() in block.data:  # A single byte is found much faster.
+            marked += [at for at, line in enumerate(lines) if mark in line]
+    lower = block.data.lower()
+    for word in LOSS_WORDS:
+        if word.encode() in lower:
+            numbered = enumerate(map(str.lower, lines))
+            marked += [at for at, line in numbered if word in line and reports_lost_lines(line)]
+    return marked
 
 
-def _rows(plan: ShapePlan, group: str, shape: Shape) -> list[tuple[Any, ...]]:
-    columns = [plan.copied((group, key), shape) for key in plan.keys(group)]
-    return list(zip(*columns, strict=True) if columns else repeat((), len(shape.indices)))
+def are_plain_fields(keys: tuple[str, ...]) -> bool:
+    """Return whether these keys in a message cannot affect the time, level, text or order of its entry."""
+    layout = layout_of_keys(keys)
+    has_part = layout.messages or layout.levels or layout.times or layout.needs_native
+    return not has_part and not has_nested_fields(keys) and layout.fields == keys
 
 
-def _members(plan: ShapePlan, group: str, shape: Shape) -> list[dict[str, Any]]:
-    keys = plan.keys(group)
-    return [dict(zip(keys, row, strict=True)) for row in _rows(plan, group, shape)]
+def sample_lines(block: LineBlock) -> list[str]:
+    """Return the first lines of a block, from which its layout is guessed."""
+    return [line for _, line in block.split(_SAMPLE)[0].lines()]
 
 
-def _writers(plan: ShapePlan, shape: Shape) -> list[Writer]:
-    keys = plan.keys(WRITER)
-    if len(keys) == 1:  # the usual case, which needs no tuple for each line
-        names = plan.copied((WRITER, keys[0]), shape)
-        return list(map({name: ((keys[0], name),) for name in set(names)}.__getitem__, names))
-    rows = _rows(plan, WRITER, shape)
-    return list(map({row: tuple(zip(keys, row, strict=True)) for row in set(rows)}.__getitem__, rows))
+def has_ordinary_records(block: LineBlock) -> bool:
+    """Return whether a `RecordBlock` can read most of the first lines of a block."""
+    lines = sample_lines(block)
+    records = (object_or_none(line) or {} for line in lines if line.startswith("{"))
+    return 2 * sum(_ordinary_layout(record) is not None for record in records) > len(lines)
+
+
+def _has_objects_to_lift(record: dict[str, Any]) -> bool:
+    """Return whether a record has a member such as `"host": {"name": "n1"}` or `"data": {"node": "n1"}`."""
+    return any(isinstance(record[key], dict) for key in _KEYS_OF_OBJECTS.intersection(record))
+
+
+def _ordinary_layout(record: dict[str, Any]) -> Layout | None:
+    """Return the layout of a flat record with exactly one message and one time, or None for any other record."""
+    layout = layout_of_keys(tuple(record))
+    has_objects = has_nested_fields(record) or _has_objects_to_lift(record)
+    may_be_envelope = "log" in record  # Docker's `{"log": "elected", "stream": "stdout"}`
+    has_nested_time = "instant" in record  # log4j2's `{"instant": {"epochSecond": 1741946400}}`
+    is_special = has_objects or layout.needs_native or may_be_envelope or has_nested_time
+    return layout if len(layout.messages) == len(layout.times) == 1 and not is_special else None

@@ -22,8 +22,7 @@ from dscheck.traces.logs.syntax.shapes import Shape
 from dscheck.traces.logs.syntax.signals import may_report_loss
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
-WRITTEN_TIME = "written time"  # the timestamp at the start of the text, by which a collector's is corrected
-_IS_COLLECTED = "is collected"  # whether a runtime has added a time
+_WRITTEN_TIME = "written time"  # the line's own timestamp, if a runtime has added another
 _MARKS = ("\0", "\x1b", SYSLOG_ESCAPE)  # These change the text of a line.
 _DURATION_OR_TIME = lazy_pattern(r"\d\d?:\d\d:[\d.]+")
 
@@ -44,10 +43,9 @@ class EntryParts:
     def __call__(self, data: bytes) -> tuple[LogEntry, Parts] | None:
         """Return the entry of a line with its parts, or None unless the line is complete and has one reading."""
         line = data.decode()
-        text = text_in_plain_envelope(line)
-        envelope = split_prefix(line)[0]
-        if text is None or not _stands_alone(line, text, envelope):
+        if not stands_alone(line):
             return None
+        envelope, text = split_prefix(line)
         entry = self._reader.entry((0, dict(envelope), text, text, False))
         if entry is None or entry.has_damaged_fields or entry.record.conflicts or _has_rival_times(entry):
             return None
@@ -62,8 +60,7 @@ class EntryParts:
             "order": _order_keys(entry.native),
             "is prose": entry.is_prose,
             "process": process_id(entry.record),
-            WRITTEN_TIME: written_time(text),
-            _IS_COLLECTED: TIME in envelope,
+            _WRITTEN_TIME: written_time(text) if TIME in envelope else None,
         }
         for group, members in ((RECORD, entry.record), (FIELD, entry.fields()), (WRITER, dict(entry.writer))):
             parts.update(((group, key), member) for key, member in members.items())
@@ -73,9 +70,9 @@ class EntryParts:
 def corrected_times(plan: ShapePlan, name: Hashable, shape: Shape) -> list[Any]:
     """Like `plan.copied`, for the time that the envelope has if there is one. Each line's own time corrects it."""
     times = plan.copied(name, shape)
-    if not plan.parts.get(_IS_COLLECTED) or plan.parts[WRITTEN_TIME] is None:
+    if plan.parts.get(_WRITTEN_TIME) is None:
         return times
-    pairs = zip(times, plan.copied(WRITTEN_TIME, shape), strict=True)
+    pairs = zip(times, plan.copied(_WRITTEN_TIME, shape), strict=True)
     return [one if one == own and ":60" not in own else time_of_writing(one, own) for one, own in pairs]
 
 
@@ -84,8 +81,10 @@ def _order_keys(native: Mapping[str, Any]) -> str:
     return " ".join(key for key in (*sorted(ORDER_KEYS), "msg") if key in native and is_valid(key, native[key]))
 
 
-def _stands_alone(line: str, text: str, envelope: Mapping[str, Any]) -> bool:
-    """Return whether the text of a line is a whole entry, which says nothing about other lines."""
+def stands_alone(line: str) -> bool:
+    """Return whether a line is a whole entry, which says nothing about other lines."""
+    envelope = split_prefix(line)[0]
+    text = text_in_plain_envelope(line) or ""
     has_marks = any(mark in line or mark in text for mark in _MARKS)
     has_second_prefix = CONTAINER in envelope and may_have_second_prefix(text)
     has_numeric_time = not isinstance(envelope.get(TIME, ""), str) or envelope.get(TIME, ":").count(":") == 0

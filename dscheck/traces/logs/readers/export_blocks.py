@@ -4,20 +4,15 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import chain
 from typing import Any
 
-from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.logs.meaning.detection.log_fields import native_record
-from dscheck.traces.logs.meaning.detection.writers import Writer
-from dscheck.traces.logs.meaning.entries import LogEntry, layout_of_keys, level_in, names_writer
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, PlannedLines
-from dscheck.traces.logs.meaning.entry_parts import WRITTEN_TIME
-from dscheck.traces.logs.meaning.shape_plans import ShapePlan
+from dscheck.traces.logs.meaning.entries import layout_of_keys, level_in
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
+from dscheck.traces.logs.meaning.envelope_blocks import UNUSUAL, EnvelopeBlock
 from dscheck.traces.logs.readers.exports.collectors import Export
 from dscheck.traces.logs.readers.exports.records import Record, text_of
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.service_logs.collection_times import time_of_writing
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME
-
-_UNUSUAL = " "  # An indented line, and the line before it, are irregular.
+from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
+from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
 
 def payloads_of(records: Sequence[Record]) -> LineBlock:
@@ -27,7 +22,7 @@ def payloads_of(records: Sequence[Record]) -> LineBlock:
         text = _dated_text(record).rstrip(" \t\r\n")
         is_one_plain_line = text.replace("\t", " ").isprintable()  # not a stack trace, and without colours
         has_plain_envelope = record.time is not None and not record.fields and not record.is_part
-        lines.append(text if is_one_plain_line and has_plain_envelope else _UNUSUAL)
+        lines.append(text if is_one_plain_line and has_plain_envelope else UNUSUAL)
     return LineBlock("\n".join((*lines, "")).encode(), 0, len(lines))
 
 
@@ -39,63 +34,30 @@ def _dated_text(record: Record) -> str:
     return text_of(payload)
 
 
-def suits_export(plan: ShapePlan) -> bool:
-    """Return whether a payload is read alike with a collector's name and time around it, apart from those two."""
-    entry = plan.entry
-    # The pairs in a message name its writer only if nothing else does.
-    may_name_writer = entry.inner is not None and any(map(names_writer, entry.inner[1]))
-    if plan.envelope_size or may_name_writer or entry.layout.is_of_pod:
-        return False
-    if entry.is_prose:
-        return entry.time_key in ("", TIME)
-    return entry.time_key == TIME or _outranks_collector(entry.time_key, entry.time)
-
-
-def _outranks_collector(key: str, time: Any) -> bool:
-    """Return whether `native_record` prefers a payload's time to the collector's. `"time": null` does not."""
-    native = native_record({key: time, TIME: "2025-01-01T00:00:00Z"})
-    return bool(native.get("ts", native.get("timestamp")) == time)
-
-
-class ExportBlock(EntryBlock):
+class ExportBlock(EnvelopeBlock):
     """Consecutive records, oldest first. Their line numbers may have any order.
 
     Args:
-        lines: `payloads_of(records)`, with the plans that suit an export.
+        payloads: the block of `payloads_of(records)`.
     """
 
-    def __init__(self, lines: PlannedLines, export: Export, records: Sequence[Record]) -> None:
-        super().__init__(lines)
+    def __init__(self, export: Export, records: Sequence[Record], payloads: EntryBlock, skipped: SkippedLines) -> None:
         self._export = export
         self._records = records
-        if not self.is_prose and self._time_key == TIME:  # Only a time that `_dated_text` has added is final.
-            payloads_by_index = enumerate(record.payload for record in records)
-            self.irregular.update(at for at, one in payloads_by_index if not isinstance(one, dict) or TIME in one)
+        containers = [export.names[record.stream] for record in records]
+        super().__init__(payloads, [str(record.time) for record in records], containers, skipped)
 
-    def _style_of(self, entry: LogEntry) -> tuple[bool, str]:
-        return entry.is_prose, entry.time_key or TIME
-
-    def _at(self, indices: Numbers) -> list[Record]:
-        return list(map(self._records.__getitem__, indices.tolist()))
-
-    def times(self, indices: Numbers) -> list[Any]:
-        """Return the timestamps: a record's own, or for text the result of `time_of_writing`."""
-        if not self.is_prose:
-            return super().times(indices)
-        written = self._part(indices, WRITTEN_TIME)
-        return [time_of_writing(str(one.time), own) for one, own in zip(self._at(indices), written, strict=True)]
-
-    def writers(self, indices: Numbers) -> list[Writer]:
-        """Return the writers, with the names of their streams."""
-        names = (self._export.names[record.stream] for record in self._at(indices))
-        pairs = zip(super().writers(indices), names, strict=True)
-        return [(*writer, (CONTAINER, name)) if name else writer for writer, name in pairs]
+    def _has_final_time(self, index: int, time: Any) -> bool:
+        if self.time_key(index) != TIME:
+            return super()._has_final_time(index, time)
+        payload = self._records[index].payload
+        return isinstance(payload, dict) and TIME not in payload  # `_dated_text` has added it.
 
     def with_text_labels(self, keys: Iterable[str]) -> list[int]:
         """Return the indices of the records in which one of these labels is a string."""
         return [at for key in keys for at, one in enumerate(self._records) if isinstance(one.labels.get(key), str)]
 
-    def with_new_labels(self, indices: list[int], known: set[tuple[str, ...]]) -> list[int]:
+    def with_new_labels(self, indices: Sequence[int], known: set[tuple[str, ...]]) -> list[int]:
         """Return the index of the first record with each new set of label keys, and add those sets to `known`."""
         firsts = {tuple(self._records[at].labels): at for at in reversed(indices)}
         new = firsts.keys() - known
@@ -113,39 +75,46 @@ class ExportBlock(EntryBlock):
             return []
         return [at for at, record in enumerate(self._records) if have_word([record])]
 
-    def numbers(self, indices: Numbers) -> Numbers:
+    def numbers(self, indices: Sequence[int]) -> list[int]:
         """Return the locations of the records."""
-        return np.array([record.line for record in self._at(indices)], np.int64)
+        return [self._records[at].line for at in indices]
 
-    def fields(self, indices: Numbers) -> Sequence[Mapping[str, Any]]:
-        """Return the fields of the payloads, with their labels."""
-        pairs = zip(self._at(indices), super().fields(indices), strict=True)
-        return [{**record.labels, **own} for record, own in pairs]
+    def fields(self, indices: Sequence[int]) -> Sequence[Mapping[str, Any]]:
+        """Return the records of the payloads, with their labels."""
+        return [{**self._records[at].labels, **own} for at, own in zip(indices, self.records(indices), strict=True)]
 
-    def with_fields(self, indices: Numbers) -> Numbers:
+    def messages(self, indices: Sequence[int]) -> list[str]:
+        """Return the messages of the payloads."""
+        return self._payloads.messages(indices)
+
+    def with_fields(self, indices: Sequence[int]) -> list[int]:
         """Return the records that have a label or a field."""
-        has_labels = np.array([bool(record.labels) for record in self._at(indices)], bool)
-        return np.union1d(indices[has_labels], super().with_fields(indices))
+        bare = {at for at in indices if not self._records[at].labels}
+        bare.difference_update(self._payloads.with_fields(list(bare)))
+        return [at for at in indices if at not in bare]
 
-    def processes(self, indices: Numbers) -> list[str]:
+    def processes(self, indices: Sequence[int]) -> list[str]:
         """Return the process ids of the resources, or else those in the payloads."""
         streams = self._export.streams
-        logged = zip(self._at(indices), super().processes(indices), strict=True)
-        return [streams[record.stream].origin.process or own for record, own in logged]
+        logged = zip(indices, self._payloads.processes(indices), strict=True)
+        return [streams[self._records[at].stream].origin.process or own for at, own in logged]
 
-    def streams(self, indices: Numbers) -> list[tuple[tuple[str, str], ...]]:
+    def streams(self, indices: Sequence[int]) -> list[tuple[tuple[str, str], ...]]:
         """Return the labels of the streams."""
         streams = self._export.streams
-        return [streams[record.stream].labels for record in self._at(indices)]
+        return [streams[self._records[at].stream].labels for at in indices]
 
-    def values(self, indices: Numbers, name: str, member: Callable[[Any, str], Any]) -> list[Any]:
+    def values(self, indices: Sequence[int], name: str, member: Callable[[Any, str], Any]) -> list[Any]:
         """Return the level, the message or a field. A label never replaces a field of the payload."""
+        labels = [self._records[at].labels for at in indices]
         if name == "level":
-            labels = (record.labels for record in self._at(indices))
-            levels = zip(super().values(indices, name, member), labels, strict=True)
+            levels = zip(self._payloads.values(indices, name, member), labels, strict=True)
             return [level_in(own) if level is None else level for level, own in levels]
-        fields = [member(own, name) for own in self.fields(indices)]
+        objects = self._payloads.values(indices, "", lambda record, _: record)
+        fields = [
+            member({**own, **record} if record else own, name) for own, record in zip(labels, objects, strict=True)
+        ]
         if name == "message":
-            messages = zip(fields, self.messages(indices), strict=True)
+            messages = zip(fields, self._payloads.values(indices, name, member), strict=True)
             return [message if field is None else field for field, message in messages]
         return fields

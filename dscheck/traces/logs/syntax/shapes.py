@@ -11,7 +11,7 @@ numbers after keys. Each piece leaves a *slot* of fixed width, so all these line
 """
 
 import ctypes
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from dscheck.traces.events.arrays import Bytes, Marks, Numbers, grouped_order, np
@@ -23,7 +23,6 @@ from dscheck.traces.native.line_shapes import (
     MASK_OF_ID,
     MAX_SLOTS,
     FreeText,
-    count_words,
     number_shapes,
 )
 
@@ -103,15 +102,9 @@ def shapes_in(block: LineBlock, min_lines: int, *, cuts_free_text: bool = False)
     yield from _shapes(library, free_text.cut if free_text else text, indices, free_text, min_lines)
 
 
-def word_counts(data: bytes, words: Iterable[str], line_end: str = "\n") -> dict[str, Bytes]:
-    """Return an upper bound, of at most 2, on how often each line has each word."""
-    text = np.frombuffer(data, np.uint8)
-    return count_words(native_library(), text, _line_starts(text, line_end), words)
-
-
-def _line_starts(text: Bytes, line_end: str = "\n") -> Numbers:
+def _line_starts(text: Bytes) -> Numbers:
     """Return the offset of each line, and that of the end."""
-    return np.append(0, np.flatnonzero(text == ord(line_end)) + 1)
+    return np.append(0, np.flatnonzero(text == ord("\n")) + 1)
 
 
 def _shapes(

@@ -82,7 +82,7 @@ class EventTable:
 
     def extend(
         self,
-        lines: Numbers,
+        lines: Sequence[int],
         names: Iterable[str | None],
         writers: Iterable[Writer],
         times: Iterable[Any],
@@ -94,14 +94,14 @@ class EventTable:
         self._records.update(enumerate(records, len(self._line)))
         for key, column in fields.items():
             rows, values = self._fields[key]
-            rows.frombytes((np.arange(len(lines), dtype=np.int64) + len(self._line)).tobytes())
+            rows.extend(range(len(self._line), len(self._line) + len(lines)))
             values += column
         self._extend(
             lines, map(self._names.__getitem__, names), map(self.writers.__getitem__, writers), times, time_key
         )
         self._is_in_order = False
 
-    def add_times(self, lines: Numbers, times: Sequence[Any], time_key: str, *, is_in_order: bool) -> None:
+    def add_times(self, lines: Sequence[int], times: Sequence[Any], time_key: str, *, is_in_order: bool) -> None:
         """Append the timestamps of lines that are not events. Those that are written alike share a clock."""
         spellings = "\0".join(map(str, times)).translate(_NO_DIGITS).split("\0")[: len(times)]
         clocks = {spelling: self.writers[(("", spelling),)] for spelling in dict.fromkeys(spellings)}
@@ -109,9 +109,9 @@ class EventTable:
         self._is_in_order &= is_in_order
 
     def _extend(
-        self, lines: Numbers, names: Iterable[int], writers: Iterable[int], times: Iterable[Any], time_key: str
+        self, lines: Sequence[int], names: Iterable[int], writers: Iterable[int], times: Iterable[Any], time_key: str
     ) -> None:
-        self._line.frombytes(lines.astype(np.int64).tobytes())
+        self._line.fromlist(list(lines))
         self._name.fromlist(list(names))
         self._writer.fromlist(list(writers))
         self._unparsed += times

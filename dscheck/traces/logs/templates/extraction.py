@@ -6,26 +6,29 @@ The start of a file is read one entry at a time. For speed, the rest is read in 
 that needs more care, such as one that matches two templates, is marked *irregular* and is read as an entry too.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from itertools import islice, repeat
+from itertools import filterfalse, islice, repeat
 from typing import TYPE_CHECKING, Any
 
 from dscheck.language.rules.matches import MATCH, declared_captures
 from dscheck.language.rules.templates import Template, template_of
 from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, RuleFile
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
-from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.logs.meaning.detection.node_keys import NODE_KEYS
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, Writer
-from dscheck.traces.logs.meaning.entries import LogEntry, Selection, all_lines
-from dscheck.traces.logs.meaning.entry_blocks import ABOUT_OTHER_LINES, EntryBlock, PlannedLines
+from dscheck.traces.logs.meaning.entries import Layout, LogEntry, Selection, all_lines
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
+from dscheck.traces.logs.meaning.envelope_blocks import GoBlock
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.node_logs import NodeLogs
-from dscheck.traces.logs.meaning.shape_plans import ShapePlan, ShapePlans
+from dscheck.traces.logs.meaning.plain_lines import Heads
+from dscheck.traces.logs.meaning.prefixed_blocks import needs_stripping, read_behind_prefixes
+from dscheck.traces.logs.meaning.shape_plans import ShapePlans
+from dscheck.traces.logs.meaning.shaped_blocks import ShapedBlock
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.syntax.fields import is_valid
@@ -34,11 +37,11 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TEXT
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
-from dscheck.traces.logs.syntax.shapes import word_counts
-from dscheck.traces.logs.syntax.signals import START_UP, repeats_previous_line
+from dscheck.traces.logs.syntax.signals import repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.syntax.writer_labels import normalized
 from dscheck.traces.logs.templates.declared_blocks import (
+    FieldNames,
     declared_matches,
     declared_times,
     outermost_lines,
@@ -48,8 +51,8 @@ from dscheck.traces.logs.templates.declared_blocks import (
 )
 from dscheck.traces.logs.templates.event_table import EventTable
 from dscheck.traces.logs.templates.field_paths import at_path
-from dscheck.traces.logs.templates.go_blocks import GoBlock
 from dscheck.traces.logs.templates.matching import Matches, TemplateMatcher
+from dscheck.traces.logs.templates.message_keys import MessageKeys
 from dscheck.traces.logs.templates.needs import ENTRY, OTHER_LINE, PARTS_OF_LINE, REPEAT, Needs
 from dscheck.traces.logs.templates.open_entries import OpenEntries, mark_continuations
 from dscheck.traces.logs.templates.printed_lines import PrintedLines
@@ -66,6 +69,7 @@ _MESSAGE_KINDS = ("send", "recv")
 _KEYS_OF_NAMES = ("action", "event")
 _MAX_WHOLE_RECORDS = 2000  # events that keep all their fields for diagrams, beside one for each set of keys
 _RECORDS_IN_BLOCK = 5000  # of an export
+_MAX_IRREGULAR = 0.5  # of the lines of a block, before another reader is tried
 _MAX_REPEATS = 1_000_000  # entries that syslog's summaries may add to a file
 
 
@@ -129,11 +133,23 @@ class Extraction:
         self._shapes: set[tuple[str | None, ...]] = set()
         # A rule such as `forall e in charged` then ranges over the records with that `action`.
         self._needs_native_events = not rules.templates and not (self.needs.only_lines and self.needs.all_lines)
+        wanted = self.needs.fields | {"pid"} if rules.has_fields else self.needs.fields
+        self._keys_of_lines = MessageKeys(wanted if rules.templates else wanted.union(_KEYS_OF_NAMES))
+        self._keys_of_events = {
+            template: MessageKeys(wanted.union(template.logged_holes).difference(template.exact.groupindex))
+            for template in rules.templates
+        }
         self._no_captures = (
             declared_captures(template_of(OTHER_LINE, OTHER_LINE, 0), {}, {}) if rules.has_fields else {}
         )
         self._plans = ShapePlans(EntryParts())
+        # No variety of messages slows down the readers of text and JSON, but only shapes give every line its fields.
+        self._block_readers = [self._by_layout, self._by_shapes][:: -1 if self._needs_native_events else 1]
+        self._heads = Heads()
+        self._heads_in_envelopes = Heads(needs_dates=False)
+        self._layouts: dict[tuple[str, ...], Layout | None] = {}
         self._label_sets: dict[Template | None, set[tuple[str, ...]]] = {}
+        self._field_names = FieldNames(rules)
         self._last_line = 0
         self._repeats_left = _MAX_REPEATS
 
@@ -144,7 +160,7 @@ class Extraction:
         needs = self.needs
         skipped = self.skipped
         matcher = self._matcher
-        parses_all = self._parses_all()
+        parses_all = needs.ends or self._has_fields or self._reads_all()
         previous: Sequence[str] = ()
         for line in self.reader.lines(partial(self._selected, wanted=select)):
             number, envelope, text, _, _ = line
@@ -178,13 +194,12 @@ class Extraction:
                     self._doubt_repeats(number, (*previous, *names) if repeats_previous_line(text) else names)
             previous = names
 
-    def _parses_all(self) -> bool:
+    def _reads_all(self) -> bool:
         """Return whether a line may matter without the words of a template."""
         needs = self.needs
         reader = self.reader
-        may_date_any = (reader.has_mapping or reader.has_stated_layout) and needs.order
-        reads_all = needs.all_lines or not self._templates or reader.has_stated_text
-        return reads_all or may_date_any or needs.ends or self._has_fields
+        may_date_any = (reader.has_mapping or reader.has_stated_layout) and (needs.order or needs.ends)
+        return needs.all_lines or not self._templates or reader.has_stated_text or may_date_any
 
     def _doubt_repeats(self, line: int, names: Iterable[str]) -> None:
         for name in names:
@@ -223,7 +238,7 @@ class Extraction:
         if not events:
             self.skipped.add(entry.line)
             if self.needs.ends:
-                self.table.add_times(np.array([entry.line]), [entry.time], entry.time_key, is_in_order=True)
+                self.table.add_times([entry.line], [entry.time], entry.time_key, is_in_order=True)
             return names
         self.event_count += 1
         self.prose_count += not self._templates and entry.is_prose
@@ -346,7 +361,7 @@ class Extraction:
 
     def _selected_records(self, export: "Export") -> Iterator["Record"]:
         """Like `_selected`, for the records of an export."""
-        from dscheck.traces.logs.readers.export_blocks import ExportBlock, payloads_of, suits_export
+        from dscheck.traces.logs.readers.export_blocks import ExportBlock, payloads_of
 
         records = export.records()
         if self._needs_entries() or self._needs_native_events:  # Labels make every record a native event.
@@ -358,11 +373,11 @@ class Extraction:
             numbers = [record.line for record in batch]
             self.printed.listed.extend(numbers)
             self.table.flush()
-            payloads = self._planned(payloads_of(batch), suits_export)
+            payloads = self._payload_columns(payloads_of(batch), is_dated=True)
             if payloads is None:
                 yield from batch
                 continue
-            block = ExportBlock(payloads, export, batch)
+            block = ExportBlock(export, batch, payloads, self.skipped)
             self._watch_labels(block)
             printed = range(len(batch)) if self._has_fields else ()  # An export is not read a second time.
             yield from (batch[at] for at, _ in self._read_block(block, printed))
@@ -390,20 +405,25 @@ class Extraction:
         if self._needs_entries():
             return None
         go = self.reader.go
-        lines = self._planned(block, lambda plan: not (go.times and plan.envelope_size))
-        if lines is None:
-            return None
-        return GoBlock(lines, go) if go.times else EntryBlock(lines)
+        if go.times:
+            payloads = self._payload_columns(block, is_dated=any(go.times))
+            return payloads and GoBlock(payloads, go, self.skipped)
+        found = []
+        for read in list(self._block_readers):
+            if columns := read(block):
+                found.append(columns)
+                if len(columns.irregular) <= _MAX_IRREGULAR * block.line_count:
+                    self._block_readers.sort(key=read.__ne__)  # It will probably suit the next block too.
+                    break
+        return min(found, key=lambda columns: len(columns.irregular), default=None)
 
-    def _planned(self, block: LineBlock, suits_envelope: Callable[[ShapePlan], bool]) -> PlannedLines | None:
-        """Return a block with those of its shapes that can be read as columns, if there are any."""
-        matcher = self._matcher
-        start_up_words = START_UP.keywords if self._has_fields else ()
-        counts = word_counts(block.data, (*matcher.words, *start_up_words, *ABOUT_OTHER_LINES))
-        reads_others = self._parses_all() or self.needs.order or matcher.phrases.templates
-        found = self._plans.of(block, None if reads_others else matcher.may_match(counts, block.line_count))
-        planned = [(shape, plan) for shape, plan in found if self._suits_columns(plan.entry) and suits_envelope(plan)]
-        return PlannedLines(block, planned, counts, self.needs.names_level) if planned else None
+    def _by_shapes(self, block: LineBlock) -> EntryBlock | None:
+        """Read the lines of frequent shapes, in any layout, or return None if there are none."""
+        needs = self.needs
+        reads_others = self._reads_all() or needs.ends or needs.order or self._has_fields
+        is_read = None if reads_others or self._matcher.phrases.templates else self._matcher.may_match(block)
+        planned = [(shape, plan) for shape, plan in self._plans.of(block, is_read) if self._suits_columns(plan.entry)]
+        return ShapedBlock(block, planned, prefers_preamble=needs.names_level) if planned else None
 
     def _suits_columns(self, entry: LogEntry) -> bool:
         """Return whether the columns of a block have all that `add` would use of an entry."""
@@ -416,7 +436,21 @@ class Extraction:
         is_logfmt = TEXT in entry.record and text is not entry.text
         may_span_pairs = is_logfmt and any("=" in template.text for template in self._templates)
         has_raw_escapes = TEXT not in entry.record and text is entry.text and "\\" in text
-        return not (other_texts or may_span_pairs or has_raw_escapes)
+        may_continue_phrase = self._matcher.phrases.templates and entry.is_prose and entry.heading[1] is None
+        return not (other_texts or may_span_pairs or has_raw_escapes or may_continue_phrase)
+
+    def _by_layout(self, block: LineBlock) -> EntryBlock | None:
+        """Read a block of text or of JSON with messages, or return None if it has another layout."""
+        if not needs_stripping(block):
+            return self._payload_columns(block, is_dated=False)
+        return read_behind_prefixes(block, self._payload_columns, self.skipped)
+
+    def _payload_columns(self, block: LineBlock, *, is_dated: bool) -> EntryBlock | None:
+        """Read JSON or text. If an envelope `is_dated`, its line needs no timestamp."""
+        if not self._needs_native_events and has_ordinary_records(block):
+            return RecordBlock(block, self._layouts)
+        heads = self._heads_in_envelopes if is_dated else self._heads
+        return heads.read(block)
 
     def _read_block(self, block: EntryBlock, printed: Sequence[int] = ()) -> Iterator[tuple[int, str]]:
         """Yield the irregular lines of a block, and add the others to the table.
@@ -425,43 +459,59 @@ class Extraction:
             printed: the indices of the lines to keep in `self.printed` even if they are not events.
         """
         needs = self.needs
-        found = self._matcher.in_block(block)
-        is_matched = np.zeros(len(block.texts), bool)
-        for matches in found:
-            is_matched[matches.indices] = True
-        others = np.flatnonzero(~is_matched)
-        block.show_examples(others, None)
+        self._examine_fields(block, printed)
+        block.show_examples(range(len(block.texts)), None)
+        found = self._matcher.in_block(block, self._keys_of_events)
+        matched = {at for matches in found for at in matches.indices}
+        others = list(filterfalse(matched.__contains__, range(len(block.texts))))
         if self._has_fields:
             for matches in found:
                 block.irregular.update(special_events(block, matches, self._reported_actions))
+                self._field_names.examine(block, matches.indices, matches.template)
+            if needs.all_lines:
+                self._field_names.examine(block, others, None)
             block.irregular.update(start_up_lines(block))
             block.irregular.update(outermost_lines(block, block.regular(others)))
         if self._matcher.phrases.templates:
-            mark_continuations(block, np.flatnonzero(is_matched))
+            mark_continuations(block, matched)
         yield from block.irregular_lines(self.reader.needs_next_line)
         for matches in found:
-            regular = matches.regular_in(block)
+            regular = matches.without(block.irregular)
             self._add_columns(block, regular.indices, regular)
         rest = block.regular(others)
         unread = rest
         if needs.all_lines:
             self._add_columns(block, rest, None)
-            unread = rest[:0]
-        elif self._needs_native_events:
+            unread = []
+        elif self._needs_native_events and block.has_all_fields:
             events = block.with_fields(rest)
             self._add_columns(block, events, None)
-            unread = np.setdiff1d(rest, events, assume_unique=True)
-        if len(unread):
+            unread = list(filterfalse(set(events).__contains__, rest))
+        if unread:
             numbers = block.numbers(unread)
-            self.skipped.add(int(numbers.min()), len(unread))
+            self.skipped.add(min(numbers), len(unread))
             if needs.ends:
-                self.table.add_times(numbers, block.times(unread), block.time_key(unread.item(0)), is_in_order=False)
+                self.table.add_times(numbers, block.times(unread), block.time_key(unread[0]), is_in_order=False)
         if printed:
-            self.printed.add_other_lines(block, np.intersect1d(rest, printed))
+            self.printed.add_other_lines(block, sorted(set(rest).intersection(printed)))
 
-    def _add_columns(self, block: EntryBlock, indices: Numbers, matches: Matches | None) -> None:
+    def _examine_fields(self, block: EntryBlock, printed: Sequence[int]) -> None:
+        """Find the lines whose fields matter even if they match no template."""
+        if block.has_all_fields:
+            return
+        texts = block.texts
+        if self._needs_native_events:
+            block.irregular.update(at for at, text in enumerate(texts) if "=" in text or "{" in text)
+        elif self._reads_all():
+            self._keys_of_lines.examine(block, range(len(texts)))
+        else:
+            self._keys_of_lines.examine(block, printed)
+            if self.needs.order:
+                block.irregular.update(at for at, text in enumerate(texts) if "kind" in text and _may_order(text))
+
+    def _add_columns(self, block: EntryBlock, indices: list[int], matches: Matches | None) -> None:
         """Add the lines of a block that match one template, or none."""
-        if not len(indices):
+        if not indices:
             return
         wanted = self.needs.fields
         captured = set(matches.template.exact.groupindex) if matches else set()
@@ -490,7 +540,7 @@ class Extraction:
             names = _logged_names(block, indices)
         if matches and "node" in captured:
             writers = [(*writer, (GIVEN, node)) for writer, node in zip(writers, matches.values("node"), strict=True)]
-        time_key = GIVEN if times else block.time_key(indices.item(0))
+        time_key = GIVEN if times else block.time_key(indices[0])
         self.time_keys[time_key] = None
         self.table.extend(
             block.numbers(indices), names, writers, times or block.times(indices), time_key, columns, records
@@ -498,14 +548,14 @@ class Extraction:
         self.event_count += len(indices)
 
 
-def _logged_names(block: EntryBlock, indices: Numbers) -> list[str | None]:
+def _logged_names(block: EntryBlock, indices: Sequence[int]) -> list[str | None]:
     """Name some lines without templates. One with fields is an event, even if it has no `action` or `event`."""
     events = block.with_fields(indices)
-    names: dict[int, str | None] = dict.fromkeys(events.tolist())
+    names: dict[int, str | None] = dict.fromkeys(events)
     for key in reversed(_KEYS_OF_NAMES):
-        values = zip(events.tolist(), block.values(events, key, dict.get), strict=True)
+        values = zip(events, block.values(events, key, dict.get), strict=True)
         names |= {at: name for at, name in values if isinstance(name, str)}
-    return list(map(names.get, indices.tolist(), repeat(OTHER_LINE)))
+    return list(map(names.get, indices, repeat(OTHER_LINE)))
 
 
 def _states_node(writer: Writer, events: Iterable[tuple[str | None, Mapping[str, Any]]]) -> bool:

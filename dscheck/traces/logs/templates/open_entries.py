@@ -12,7 +12,6 @@ from functools import cache
 from itertools import islice
 from typing import NamedTuple
 
-from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.logs.meaning.entries import RECORD_START, Line
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, leading_time, split_prefix
@@ -70,11 +69,13 @@ class OpenEntries:
         return any(template.exact.search(text) for template in self._matcher.candidates(text))
 
 
-def mark_continuations(block: EntryBlock, events: Numbers) -> None:
+def mark_continuations(block: EntryBlock, events: set[int]) -> None:
     """Make the lines of a block irregular that may continue an entry or be continued. `events` match a template."""
-    undated = block.undated()
-    if not np.isin(block.regular(events), undated).all():  # Only a dated entry goes on without indentation.
-        bare = np.setdiff1d(undated, events).tolist()
+    if block.has_all_fields:  # Its lines without a plan may lack a time, and so continue the one before.
+        block.irregular.update([at - 1 for at in block.irregular if at])
+    undated = set(block.undated())
+    if not undated.issuperset(block.regular(sorted(events))):  # Only a dated entry goes on without indentation.
+        bare = undated - events
         block.irregular.update(bare, (at - 1 for at in bare if at))
     block.irregular.update(continuable_lines(block.lines, list(block.irregular)))
 

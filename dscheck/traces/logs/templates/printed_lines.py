@@ -12,7 +12,6 @@ from typing import Any, NamedTuple
 
 from dscheck.language.rules.matches import Match
 from dscheck.language.rules.templates import Template, problem_of, template_of
-from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.events.packed_events import Numbering
 from dscheck.traces.events.suites import LineNumbers
 from dscheck.traces.logs.meaning.detection.log_fields import message_text
@@ -125,28 +124,28 @@ class PrintedLines:
         self._single.append((line, text, own))
 
     def add_events(
-        self, block: EntryBlock, indices: Numbers, writers: Sequence[Writer], matches: Sequence[Match]
+        self, block: EntryBlock, indices: Sequence[int], writers: Sequence[Writer], matches: Sequence[Match]
     ) -> None:
         """Take note of the lines of a block that are one event each, and neither reports nor start-up lines."""
         lines = self._lines_in(block, indices, writers, repeat(None), [match.process for match in matches])
         self._of_blocks.append(lambda: ((line, "", (match,)) for line, match in zip(lines(), matches, strict=True)))
 
-    def add_other_lines(self, block: EntryBlock, indices: Numbers) -> None:
+    def add_other_lines(self, block: EntryBlock, indices: Sequence[int]) -> None:
         """Take note of the lines of a block that are neither events nor start-up lines."""
         lines = self._lines_in(block, indices, block.writers(indices), block.times(indices), block.processes(indices))
-        texts = [block.texts[at] for at in indices.tolist()]
+        texts = [block.texts[at] for at in indices]
         self._of_blocks.append(lambda: ((line, text, ()) for line, text in zip(lines(), texts, strict=True)))
 
     def _lines_in(
         self,
         block: EntryBlock,
-        indices: Numbers,
+        indices: Sequence[int],
         writers: Sequence[Writer],
         times: Iterable[Any],
         processes: Sequence[str],
     ) -> Callable[[], Iterator[PrintedLine]]:
         """Return a function that builds the lines. It holds only some columns of the block."""
-        numbers = array("q", block.numbers(indices).tobytes())
+        numbers = array("q", block.numbers(indices))
         codes = array("i", map(self.writers.__getitem__, writers))
         messages = block.messages(indices)
         return lambda: map(

@@ -7,15 +7,13 @@ import re
 import pytest
 
 from dscheck.traces.events.arrays import np
-from dscheck.traces.logs.meaning.entry_blocks import ABOUT_OTHER_LINES, EntryBlock, PlannedLines
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
 from dscheck.traces.logs.meaning.shape_plans import ShapePlans
+from dscheck.traces.logs.meaning.shaped_blocks import ShapedBlock, about_other_lines
 from dscheck.traces.logs.meaning.slot_trials import SLOT
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, fast_path
-from dscheck.traces.logs.readers.export_blocks import suits_export
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.service_logs.log_lines import split_prefix
-from dscheck.traces.logs.syntax.shapes import word_counts
 from dscheck.traces.logs.syntax.signals import reports_lost_lines
 from dscheck.traces.native.library import native_library
 from dscheck.traces.native.line_shapes import MAX_SLOTS, FreeText, SlotKind
@@ -104,16 +102,16 @@ def planned_lines(lines):
     with fast_path(AT_ONCE):
         plans = ShapePlans(EntryParts())
     plans.min_lines = 4
-    return PlannedLines(block, plans.of(block), word_counts(block.data, ABOUT_OTHER_LINES), False)
+    return block, plans.of(block)
 
 
 def compare(lines):
     """Return how many lines have a plan."""
     parse = EntryParts()
-    block, planned, counts, _ = planned_lines(lines)
+    block, planned = planned_lines(lines)
+    about_others = set(about_other_lines(block, lines))
     for shape, plan in planned:
         columns = {name: plan.copied(name, shape) for name in plan.parts}
-        about_others = set(EntryBlock(PlannedLines(block, [(shape, plan)], counts, False)).about_other_lines())
         for row, index in enumerate(shape.indices.tolist()):
             found = parse(lines[index].encode())
             if found is None:
@@ -212,32 +210,19 @@ def test_only_free_text_is_cut(line):
     assert SLOT.sub(lambda slot: f"<{SlotKind(slot[0][0]).name}>".encode(), cut).decode() == f"{CUTS[line]}\n"
 
 
-@pytest.mark.parametrize(
-    ("payload", "suits"),
-    [
-        ("10:00:01 INFO job done", True),
-        ('{"time": "2026-03-14T10:00:01Z", "msg": "job done"}', True),
-        ("web-1  | 10:00:01 INFO job done", False),
-        ('{"time": "2026-03-14T10:00:01Z", "msg": "job done node=n1"}', False),
-        (
-            '{"time": "2026-03-14T10:00:01Z", "nodeName": "m", "podName": "p", "namespace": "n", "containerName": "c"}',
-            False,
-        ),
-        ("job done time=2026-03-14T10:00:01Z", False),
-        ('{"time": null, "msg": "job done"}', False),
-    ],
-)
-def test_payload_that_a_collector_would_change_is_read_alone(payload, suits):
-    ((_, plan),) = planned_lines([payload] * 4).planned
-    assert suits_export(plan) == suits
-
-
 def test_each_reader_sees_one_line_of_each_plan():
     lines = planned_lines(["10:00:01 INFO [n1] job done"] * 4 + ["10:00:01 INFO [n1] job done user=bob"] * 4)
     shown = []
     for reader, stop in (("first", 4), ("first", 8), ("first", 8), ("second", 8)):
-        block = EntryBlock(lines)
+        block = ShapedBlock(*lines, prefers_preamble=False)
         block.irregular.clear()
-        block.show_examples(np.arange(1, stop), reader)
+        block.show_examples(range(1, stop), reader)
         shown.append(block.irregular)
     assert shown == [{1}, {4}, set(), {1, 4}]
+
+
+@pytest.mark.parametrize(("rare", "irregular"), [("10:00:01 WARN other", {4}), ("    and more", {3, 4})])
+def test_line_without_a_plan_needs_the_one_before_only_if_it_may_continue_it(rare, irregular):
+    usual = ["10:00:01 INFO [n1] job done"] * 4
+    block = ShapedBlock(*planned_lines([*usual, rare, *usual]), prefers_preamble=False)
+    assert block.irregular == {*irregular, 8}

@@ -7,7 +7,7 @@ import pytest
 
 from dscheck.traces.logs.meaning.slot_trials import SLOT
 from dscheck.traces.logs.syntax.files.sources import LineBlock
-from dscheck.traces.logs.syntax.shapes import shapes_in, word_counts
+from dscheck.traces.logs.syntax.shapes import shapes_in
 
 
 def shapes_of(lines, **options):
@@ -86,11 +86,3 @@ def test_free_text_of_random_lines_can_be_put_back():
         expected = "".join(lines[index] for index in shape.indices)
         assert shape.free_text.filled(shape.matrix, slots, shape.indices).decode() == expected
     assert len(shapes) > 1000
-
-
-def test_words_of_random_lines_are_counted():
-    lines = random_lines()
-    counts = word_counts("".join(f"{line}\n" for line in lines).encode(), ["job", "none", "None", "a=1 job", "7"])
-    assert counts.pop("7").all()
-    for word, found in counts.items():
-        assert found.tolist() == [min(line.lower().count(word.lower()), 2) for line in lines]
