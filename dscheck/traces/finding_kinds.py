@@ -8,7 +8,8 @@ class FindingKind(StrEnum):
 
     Those attributes are declared as strings, because they have further values that no code branches on: the name of an
     isolation anomaly or of a workload's category, a list of session guarantees, the kind of a violated property, a
-    `Cause`, and whatever a saved report or a user's program puts there.
+    `Cause`, and whatever a saved report or a user's program puts there. A finding and an omission store the plain
+    string, so compare a kind with `==`.
     """
 
     __repr__ = str.__repr__  # A user sees a plain string, also inside a list or a record.

@@ -226,7 +226,7 @@ def _by_order(trace: Trace, indices: Numbers, lease: int | None) -> TraceFinding
         "unfinished": sum(section.end is None for section in sections) + unreleased,
     }
     data = {
-        "locks": {name: result.kind for name, result in results.items() if result.kind != FindingKind.EXCLUDED},
+        "locks": {name: str(result.kind) for name, result in results.items() if result.kind != FindingKind.EXCLUDED},
         "by_timestamps": any(one.by_timestamps for one in (of_plain, *results.values())),
     }
     tested = f"{counted(len(sections) + len(plain.end), 'hold')} of {counted(locks, 'lock')}"

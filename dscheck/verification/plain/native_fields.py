@@ -63,7 +63,7 @@ def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition
         other = recognized.get(finding.check)
         if finding.check == INPUT and _is_about_a_recognized_event(finding, recognition):
             findings += filter(None, [other])
-        elif finding.outcome is TraceOutcome.ACCEPTED and other and other.kind is FindingKind.UNREAD_ID:
+        elif finding.outcome is TraceOutcome.ACCEPTED and other and other.kind == FindingKind.UNREAD_ID:
             findings.append(other)
         elif topic is None or topic.is_native or other is None or other.outcome is TraceOutcome.NOT_ASKED:
             findings.append(finding)

@@ -318,7 +318,7 @@ def _unless_id_is_unread(reading: Reading, ordinary: TraceReport) -> TraceReport
     if not is_unmatched or recognition.topic(CLOCKS) is None or recognition.without_node:
         return ordinary
     plain = _weighed_report(reading)
-    is_doubted = any(one.kind is FindingKind.UNREAD_ID for result in plain.traces for one in result.findings)
+    is_doubted = any(one.kind == FindingKind.UNREAD_ID for result in plain.traces for one in result.findings)
     return combined(ordinary, plain, recognition) if is_doubted else ordinary
 
 

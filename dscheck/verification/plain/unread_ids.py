@@ -76,7 +76,7 @@ def _may_show_violation(pairing: _Pairing, reading: Reading, *, is_exact: bool) 
     finding = reading.under(pairing.suggestion()).finding(CLOCKS)
     if finding is None:
         return is_exact
-    is_violated = finding.outcome is TraceOutcome.REJECTED or finding.kind is FindingKind.UNCLEAR_CLOCK
+    is_violated = finding.outcome is TraceOutcome.REJECTED or finding.kind == FindingKind.UNCLEAR_CLOCK
     return is_violated or (is_exact and finding.outcome is not TraceOutcome.ACCEPTED)
 
 
