@@ -39,10 +39,10 @@ def selections(script: str) -> list[str]:
 
 
 def selects(arguments: str, function: str, marks: frozenset[str]) -> bool:
-    """Return whether the arguments, an expression of marks with paths and `--ignore=`, select a case."""
+    """Return whether the arguments, an expression of marks with paths to run or to omit, select a case."""
     _, expression, *words = shlex.split(arguments)
     paths = tuple(word for word in words if word.startswith("tests/"))
-    ignored = tuple(word.removeprefix("--ignore=") for word in words if word.startswith("--ignore="))
+    ignored = tuple(word.partition("=")[2] for word in words if word.startswith(("--ignore=", "--deselect=")))
     is_collected = function.startswith(paths or "tests/") and not function.startswith(ignored)
     return is_collected and eval(expression, {}, defaultdict(bool, dict.fromkeys(marks, True)))
 
@@ -58,6 +58,13 @@ def test_every_function_is_in_a_stage_or_a_job(pytestconfig):
     functions = pytestconfig.stash[COLLECTED]
     assert functions
     assert not [name for name, cases in functions.items() if not any(runs(name, marks) for marks in set(cases))]
+
+
+def test_the_stage_that_runs_this_file_collects_every_folder():
+    stages = [
+        stage for stage in selections(".ci/run") if selects(stage, "tests/test_tiers.py", frozenset({"second_tier"}))
+    ]
+    assert any("--ignore" not in stage and " tests/" not in stage for stage in stages)
 
 
 def test_pytest_collects_every_file_with_tests():
