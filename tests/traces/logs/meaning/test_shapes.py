@@ -124,6 +124,14 @@ def test_columns_lose_nothing_of_an_entry(line, rules, tmp_path):
     assert seen_by_rules(path, ALL_RULES[rules], EARLY) == seen_by_rules(path, ALL_RULES[rules], NEVER)
 
 
+def test_template_that_matches_only_a_field_of_logfmt_is_doubted_in_a_long_log(tmp_path):
+    errors = [*["peer was slow"] * 12, "disk seven failed", *["peer was slow"] * 12]
+    path = tmp_path / "all.log"
+    path.write_text("".join(f'time=10:00:01 msg="request ended" error="{error}"\n' for error in errors), "utf-8")
+    rules = 'optional event failed = "disk {id} failed"\nrule r: forall a in failed: a.id != "seven"'
+    assert seen_by_rules(path, rules, EARLY) == seen_by_rules(path, rules, NEVER)
+
+
 def test_event_that_a_runtime_has_split_is_found_among_unread_lines(tmp_path):
     parts = [*["F worker is idle"] * 12, "P worker took lo", "F ck row7 now", *["F worker is idle"] * 12]
     path = tmp_path / "all.log"
