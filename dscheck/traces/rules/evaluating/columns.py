@@ -296,7 +296,7 @@ class Log:
         dotted = set(filter(DOTTED_ID.fullmatch, strings)) if "." in "".join(strings) else set()
         self.dotted[over, name] = dotted
         self.dotted_ids |= dotted_ids(dotted)
-        codes[members] = self.values.codes_of(values)
+        codes[members] = np.fromiter(map(self.values.__getitem__, values), np.int32, len(values))
         return codes
 
     def texts(self, over: str, name: str) -> set[str]:

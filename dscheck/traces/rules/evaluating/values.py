@@ -3,9 +3,8 @@
 import json
 import re
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 from decimal import Decimal
-from itertools import count, filterfalse
 from typing import Any
 
 from dscheck.traces.events.arrays import Numbers, np
@@ -47,7 +46,8 @@ class Values(dict[str | None, int]):
         self.texts: list[str] = ["none"]
 
     def __missing__(self, text: str) -> int:
-        spelling = _RESPELLED.fullmatch(text) if _may_be_respelled(text) else None
+        may_be_respelled = "." in text or "0x" in text or text in {"True", "False"}  # This is faster than the pattern.
+        spelling = _RESPELLED.fullmatch(text) if may_be_respelled else None
         if spelling is None or text in self._ids:
             code = len(self.texts)
             self.texts.append(text)
@@ -59,14 +59,6 @@ class Values(dict[str | None, int]):
             code = self[text.lower()]
         self[text] = code
         return code
-
-    def codes_of(self, texts: Sequence[str | None]) -> Numbers:
-        """Look up many texts. Unless one may be respelled, the new ones are numbered all at once."""
-        new = list(filter(None, filterfalse(self.__contains__, dict.fromkeys(texts))))
-        if not _may_be_respelled("\n".join(new)):
-            self.update(zip(new, count(len(self.texts))))
-            self.texts += new
-        return np.fromiter(map(self.__getitem__, texts), np.int32, len(texts))
 
     def numbers(self, codes: Numbers, *, are_durations: bool) -> tuple[Column, int]:
         """Return some values as floats, NaN for those that are no numbers, and the most decimal places among them."""
@@ -84,11 +76,6 @@ class Values(dict[str | None, int]):
             decimals = max(places)
         table[np.isinf(table)] = np.nan
         return table[codes], decimals
-
-
-def _may_be_respelled(text: str) -> bool:
-    """Return whether `_RESPELLED` may match a part of a text. This is faster than the pattern."""
-    return "." in text or "0x" in text or "True" in text or "False" in text
 
 
 class Ranks:
