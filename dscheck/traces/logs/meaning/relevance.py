@@ -6,7 +6,7 @@ The queries follow from the fields, rules and signals in use: a line without the
 import re
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from dscheck.traces.events.event import ENTRY, REPORTED_LEADER, Place
 from dscheck.traces.events.header_fields import FORMAT_FAMILY, REQUIREMENTS
@@ -15,6 +15,8 @@ from dscheck.traces.logs.meaning.detection.log_fields import (
     EVENT_FIELDS,
     ROLE,
     TEXT_KEYS,
+    has_nested_fields,
+    lift_nested_fields,
     message_text,
 )
 from dscheck.traces.logs.meaning.mapping.expressions import pattern_and_value
@@ -27,6 +29,7 @@ from dscheck.traces.logs.syntax.service_logs.log_envelopes import text_in_plain_
 from dscheck.traces.logs.syntax.service_logs.log_lines import (
     FILE,
     TRACEBACK_START,
+    LogRecord,
     TextRecord,
     may_be_damaged,
     parse_line,
@@ -54,7 +57,7 @@ def _is_whole_record(line: str, must_be_text: bool = False, needs_message: bool 
     text = (text_in_plain_envelope(line) or "").strip()
     if text.startswith("{"):
         members = None if must_be_text else object_or_none(text)
-        return members is not None and (not needs_message or bool(message_text(members)))
+        return members is not None and (not needs_message or _has_message(members))
     has_message = not needs_message or ("=" in text and '=""' not in text and "=''" not in text)
     may_have_object = (must_be_text or needs_message) and "{" in text
     needs_parsing = not has_message or may_have_object or may_be_damaged(text)
@@ -68,6 +71,14 @@ def _is_whole_record(line: str, must_be_text: bool = False, needs_message: bool 
         return False
     has_unread_part = record.unparsed or record.label
     return not has_unread_part and bool(message_text(record))
+
+
+def _has_message(members: dict[str, Any]) -> bool:
+    """Return whether a JSON record has a message. Rust's tracing nests it, as in `{"fields": {"message": "up"}}`."""
+    if has_nested_fields(members):
+        members = LogRecord(members)
+        lift_nested_fields(members)
+    return bool(message_text(members))
 
 
 class Relevance(NamedTuple):

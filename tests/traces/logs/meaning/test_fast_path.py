@@ -84,6 +84,19 @@ def test_a_plan_does_not_hide_a_name_with_two_readings() -> None:
     assert doubted_lines([f"node=a hold=true lock={lock}" for lock in locks]) == [5]
 
 
+@pytest.mark.parametrize(("nested", "event_count"), [('"message":"served",', 0), ("", 1), ('"message":7,', 1)])
+def test_nested_record_with_a_node_is_an_event_unless_it_has_a_message(nested, event_count, monkeypatch) -> None:
+    served = '{"time":"2026-03-14T10:00:01Z","fields":{"message":"served","node":"a"}}\n' * 100
+    data = f'{EVENT}{served}{{"fields":{{{nested}"node":"a"}}}}\n{served}'.encode()
+    expected = outcome(data, ReadOptions(), NEVER)
+    assert len(expected[0]["events"]) == 1 + event_count
+    parsed = []
+    parse = plans.Plans.parse
+    monkeypatch.setattr(plans.Plans, "parse", lambda *arguments: parsed.append(1) or parse(*arguments))
+    assert outcome(data, ReadOptions(), AT_ONCE) == expected
+    assert len(parsed) < 20
+
+
 def test_pipe_reports_progress() -> None:
     reports: list[str] = []
     with progress_to(reports.append):
