@@ -31,6 +31,7 @@ LAYOUTS = {
     "undated": lambda _, level, text: f"{level} the worker {text}",
     "attributes": lambda _, level, text: json.dumps({"message": text, "severity": level}),
     "json": lambda at, level, text: json.dumps({"time": at.isoformat(), "level": level, "msg": text}),
+    "logfmt": lambda at, level, text: f'ts={at:%FT%T.%fZ} level={level} msg="{text}"',
     "zap": lambda at, _, text: json.dumps({"ts": at.timestamp(), "msg": text, "zone": None, "node": "n1"}),
 }
 ODD_LINES = [

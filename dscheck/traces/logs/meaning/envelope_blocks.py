@@ -1,6 +1,6 @@
 """A block of entries whose payloads a container runtime or a collector has wrapped in a name and a time."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
@@ -35,6 +35,7 @@ class EnvelopeBlock(EntryBlock):
         self.texts = payloads.texts
         self.irregular = payloads.irregular
         self.is_prose = payloads.is_prose
+        self.has_all_fields = payloads.has_all_fields
         self._payloads = payloads
         self._collected = collected
         self._containers = containers
@@ -66,6 +67,10 @@ class EnvelopeBlock(EntryBlock):
         """Return whether the time in a JSON payload is that of its entry."""
         key = self._payloads.time_key(index)
         return key != TIME and _outranks_collector(key, time)
+
+    def show_examples(self, indices: Sequence[int], reader: Hashable) -> None:
+        """Let the general reader see each key of some payloads."""
+        self._payloads.show_examples(indices, reader)
 
     def read_fields(self, indices: Sequence[int], are_plain: dict[tuple[str, ...], bool]) -> None:
         """Read the fields within some payloads."""

@@ -27,7 +27,7 @@ from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.node_logs import NodeLogs
 from dscheck.traces.logs.meaning.plain_lines import Heads
 from dscheck.traces.logs.meaning.prefixed_blocks import needs_stripping, read_behind_prefixes
-from dscheck.traces.logs.meaning.shape_plans import ShapePlans
+from dscheck.traces.logs.meaning.shape_plans import ShapePlan, ShapePlans
 from dscheck.traces.logs.meaning.shaped_blocks import ShapedBlock
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.readers.log_formats import entry_reader
@@ -37,6 +37,7 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TEXT
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
+from dscheck.traces.logs.syntax.shapes import Shape
 from dscheck.traces.logs.syntax.signals import repeats_previous_line
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.syntax.writer_labels import normalized
@@ -373,7 +374,8 @@ class Extraction:
             numbers = [record.line for record in batch]
             self.printed.listed.extend(numbers)
             self.table.flush()
-            payloads = self._payload_columns(payloads_of(batch), is_dated=True)
+            lines = payloads_of(batch)
+            payloads = self._payload_columns(lines, is_dated=True) or self._logfmt_payloads(lines)
             if payloads is None:
                 yield from batch
                 continue
@@ -422,8 +424,16 @@ class Extraction:
         needs = self.needs
         reads_others = self._reads_all() or needs.ends or needs.order or self._has_fields
         is_read = None if reads_others or self._matcher.phrases.templates else self._matcher.may_match(block)
-        planned = [(shape, plan) for shape, plan in self._plans.of(block, is_read) if self._suits_columns(plan.entry)]
-        return ShapedBlock(block, planned, prefers_preamble=needs.names_level) if planned else None
+        return self._shaped(block, self._plans.of(block, is_read))
+
+    def _logfmt_payloads(self, payloads: LineBlock) -> EntryBlock | None:
+        """Like `_by_shapes`, for the payloads of an export that are logfmt without a further envelope."""
+        planned = self._plans.of(payloads)
+        return self._shaped(payloads, [(shape, plan) for shape, plan in planned if _is_bare_logfmt(plan)])
+
+    def _shaped(self, block: LineBlock, planned: Iterable[tuple[Shape, ShapePlan]]) -> EntryBlock | None:
+        suitable = [(shape, plan) for shape, plan in planned if self._suits_columns(plan.entry)]
+        return ShapedBlock(block, suitable, prefers_preamble=self.needs.names_level) if suitable else None
 
     def _suits_columns(self, entry: LogEntry) -> bool:
         """Return whether the columns of a block have all that `add` would use of an entry."""
@@ -546,6 +556,10 @@ class Extraction:
             block.numbers(indices), names, writers, times or block.times(indices), time_key, columns, records
         )
         self.event_count += len(indices)
+
+
+def _is_bare_logfmt(plan: ShapePlan) -> bool:
+    return TEXT in plan.entry.record and not plan.entry.is_prose and not plan.envelope_size
 
 
 def _logged_names(block: EntryBlock, indices: Sequence[int]) -> list[str | None]:

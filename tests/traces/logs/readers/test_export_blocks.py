@@ -149,6 +149,29 @@ def test_rule_without_templates_reads_the_labels_of_every_record(zone, outcome, 
     assert outcomes(documents, 'rule r: forall e in events: e.zone != "west"', tmp_path) == {outcome}
 
 
+@pytest.mark.parametrize(
+    "line",
+    [
+        'ts=2025-05-06T23:00:00Z msg="took lock 1" zone=own',
+        'db-1 | ts=2025-05-06T23:00:00Z msg="took lock 1"',
+        'level=info msg="took lock 1"',
+        'ts=12 msg="took lock 1"',
+        '  ts=2025-05-06T23:00:00Z msg="took lock 1"',
+    ],
+    ids=["field", "prefix", "no time", "duration", "indented"],
+)
+def test_frequent_logfmt_payload_is_read_as_a_rare_one(line, tmp_path):
+    path = tmp_path / "all.json"
+    path.write_text(
+        f"{json.dumps({'date': START.timestamp(), 'log': line, 'pod': 'a', 'zone': 'east'})}\n" * 8, "utf-8"
+    )
+    rules = read_rules(SourceFile("rules.dsc", RULES["labels"]))
+    with fast_path(NEVER):
+        expected = seen(path, rules)
+    with fast_path(AT_ONCE._replace(lines=1)):
+        assert seen(path, rules) == expected
+
+
 def test_empty_object_has_no_message_on_either_path(tmp_path):
     usual = {"date": START.timestamp(), "log": "INFO the worker polled", "pod": "a"}
     documents = [usual, usual, usual, usual | {"log": "{}"}, usual, usual]
