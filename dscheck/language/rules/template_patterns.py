@@ -33,7 +33,7 @@ _QUOTED_WORD = r""""[^"\s]*+"|'[^'\s]*+'"""
 # A string with an escaped quote, as Go's `%q` and Python's `repr` print it. A letter, the closing quote or another
 # escaped quote must follow that one. Otherwise it ends a Windows path, as in `dir="C:\tmp\" error=""`.
 _TO_ESCAPED_QUOTE = r'(?>[^"\\]++|\\[^"])*+\\"'
-_DOUBLE_QUOTED = rf'(?<!\\)"{_TO_ESCAPED_QUOTE}(?=[\w"]|{_TO_ESCAPED_QUOTE})(?>[^"\\]++|\\.)*+"'
+_DOUBLE_QUOTED = rf'"(?<!\\"){_TO_ESCAPED_QUOTE}(?=[\w"]|{_TO_ESCAPED_QUOTE})(?>[^"\\]++|\\.)*+"'
 _ESCAPED_STRING = "|".join(_DOUBLE_QUOTED.replace('"', quote) for quote in "\"'")
 _NUMBERS = r"-?\d[\d.]*+(?>,? ++-?\d[\d.]*+)++"
 # A dict, a set or a struct with spaces, or a map of Go. Within a template, its first word alone is tried first.
@@ -58,6 +58,7 @@ _END_OF_VALUE = rf"(?={_END_OF_WORD}|{_NEXT_PAIR})"
 # A last value keeps the brackets that it opens, as in `charge[8f2c]`, just as a value between literal texts does.
 _UNIT = r"\w++|\([^\s()]*+\)|\[[^\s\[\]]*+\]|\{[^\s{}]*+\}|<[^\s<>]*+>"
 _LAST_WORD = rf"(?>{_UNIT}|\S)(?>{_UNIT}|{_CLOSER}+?(?={_NEXT_PAIR})|{_CLOSER}++|\S)*?"
+_PLAIN_WORD = r"\w++(?!\S)"  # `_LAST_WORD` matches the same, but slowly.
 _END_OF_LINE = "\x03"  # replaces an `END_MARK` that does not follow a phrase directly
 _AT_END_MARK = r"(?:\$|\.?[^\S\n]*+(?![^\n]))"  # It may be a dollar sign too, as in `{who...} paid {amount}$`.
 _PAIRS = rf"[A-Za-z_][\w.:/-]*+=[^\s=,;](?>{_CLOSER}++|\S)*?(?={_END_OF_WORD})"  # as in `cn=bob,ou=eu`
@@ -193,7 +194,7 @@ class Translator:
         if PHRASE.fullmatch(parts[-2]):
             return _group(parts[-2], r"\S(?:[^\n]*\S)?")
         enclosed = "|".join(self._enclosed_words(*pair) for pair in ("()", "[]", "<>"))
-        word = f"(?>(?:{_QUOTED_WORD}|{_PAIRS}|{_LAST_WORD}){_END_OF_VALUE})"
+        word = f"(?>{_PLAIN_WORD}|(?:{_QUOTED_WORD}|{_PAIRS}|{_LAST_WORD}){_END_OF_VALUE})"
         return _group(parts[-2], f"(?:{self._quoted_words}|{enclosed}|{_OBJECT}){_END_OF_VALUE}|{word}")
 
     def _several_words(self, parts: list[str], at: int) -> str:

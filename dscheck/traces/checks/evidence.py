@@ -56,7 +56,6 @@ from dscheck.traces.events.lossy_values import (
 from dscheck.traces.events.packed_events import (
     REVISION_FIELDS,
     at_nodes,
-    column_of,
     kinds_of,
     marks_of,
     nodes_in,
@@ -470,12 +469,11 @@ def _skipped(finding: TraceFinding, evidence: Evidence, selected: Marks, noun: s
 
 def _uncontested(trace: Trace, check: str, evidence: Evidence) -> Iterator[Omission]:
     """Report that no two nodes compete for a lock or a role."""
+    rows = packed(trace.events).rows()
     if check == mutual_exclusion.CHECK:
-        rows = zip(*(column_of(trace.events, field) for field in ("lock", "node", "holds")), strict=True)
-        noun, uses = "lock", {(lock, node) for lock, node, holds in rows if holds is not None}
+        noun, uses = "lock", {(row.lock, row.node) for row in rows if row.holds is not None}
     else:
-        rows = zip(*(column_of(trace.events, field) for field in ("role", "node")), strict=True)
-        noun, uses = "role", {(None, node) for role, node in rows if role in evidence.values}
+        noun, uses = "role", {(None, row.node) for row in rows if row.role in evidence.values}
     users = {node for _, node in uses}
     remedy = "Pass the logs of all nodes together, with --merge if necessary."
     seen = listed_values(evidence.values)

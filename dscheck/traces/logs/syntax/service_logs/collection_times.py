@@ -65,8 +65,7 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     than the envelope's is used only to restore digits that the collector has dropped.
     """
     own = _parsed(written)
-    collected = _correctable(envelope.get(TIME))
-    if own is None or collected is None:
+    if own is None or (collected := _correctable(envelope.get(TIME))) is None:
         return envelope
     return envelope | {TIME: _corrected(collected, own) or envelope[TIME]}
 

@@ -220,6 +220,8 @@ def scale_name(scale: str) -> str:
 
 def time_bases_of(trace: Trace) -> Mapping[str, TimeBase]:
     """Return the time base of every node that has timestamps, also where the reader recorded none."""
+    if trace.time_bases.keys() >= set(nodes_in(trace.events)):
+        return trace.time_bases
     implied = timing_of(trace.events, TimestampParser(), trace.header.unit).bases
     return {**implied, **trace.time_bases}
 
