@@ -15,7 +15,7 @@ from dscheck.traces.checks.loose_traces import UNPAIRED_RECEIVES
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
-from dscheck.traces.logs.plain.message_keys import columns_with_members, has_id_in_name, is_in_message
+from dscheck.traces.logs.plain.message_keys import columns_with_members, has_id_in_name, ids_in_sentences, is_in_message
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.survey import Column
 from dscheck.traces.logs.plain.topic import CLOCKS, Topic, joined
@@ -93,7 +93,8 @@ class _Messages:
         self._known_nodes = set(self._nodes.values())
         self._peers = sources.get("peer", [])
         self._names = sources.get("msg", [])
-        self._columns = columns_with_members(recognition.survey)
+        logged = columns_with_members(recognition.survey)
+        self._columns = [*logged, *ids_in_sentences(logged)]
         read = {column.source for columns in sources.values() for column in columns}
         read.update(column.source for column in recognition.nodes.columns)
         read.update([events.column.source] if events else [])
@@ -101,7 +102,7 @@ class _Messages:
 
     def _may_be_id(self, column: Column) -> bool:
         is_of_event = any(rank_of_key(column.key, field) is not None for field in _OF_THE_EVENT)
-        is_usable = column.is_scalar_at(self._receives) and bool(column.names_at(self._receives))
+        is_usable = column.has_ids_at(self._receives) and bool(column.names_at(self._receives))
         return is_usable and (is_in_message(column) or not is_of_event)
 
     def has_varying_key(self) -> bool:
@@ -116,7 +117,7 @@ class _Messages:
         # A sequence number identifies a message only together with its sender, or with its type.
         parts = combinations([*shared[:_MAX_JOINED], *self._names], 2)
         together = [column for two in parts if self._is_repeated(_Pairing(column := _joined_column(two), column))]
-        scalars = [column for column in self._columns if column.is_scalar_at(self._sends)]
+        scalars = [column for column in self._columns if column.has_ids_at(self._sends)]
         across = [_Pairing(sent, received) for received in self._unread for sent in scalars if sent is not received]
         same = [_Pairing(column, column) for column in (*shared, *together)]
         return same + [pairing for pairing in across if self.is_exact(pairing) or self._is_reference(pairing)]
@@ -134,7 +135,7 @@ class _Messages:
         received = [str(pairing.received.values[row]) for row in self._receives if row in pairing.received.values]
         differs = len(sent) > 1 or not pairing.sent.covers(self._sends)
         is_mostly_sent = 0 < len(received) <= 2 * sum(value in sent for value in received)
-        return differs and is_mostly_sent and pairing.sent.is_scalar_at(self._sends)
+        return differs and is_mostly_sent and pairing.sent.has_ids_at(self._sends)
 
     def is_exact(self, pairing: _Pairing) -> bool:
         """Return whether each receive has exactly one send, of another node, and no node receives it twice."""

@@ -28,6 +28,10 @@ def inside(path, first, second):
     return same(first, second)
 
 
+def sentences(sent, received):
+    return [{"details": text.format(number)} for number in (1, 2) for text in (sent, received)]
+
+
 # The further keys of the first send, its receive, the second send and its receive.
 RECOGNIZED = {
     "message.id": inside("message.id", "o-1", "p-1"),
@@ -37,6 +41,8 @@ RECOGNIZED = {
     "a header": inside("record.headers.messageId", "o-1", "p-1"),
     "an unknown object": inside("letter.id", "o-1", "p-1"),
     "correlation": inside("correlation", "o-1", "p-1"),
+    "as pandas writes integers": inside("msg_id", 1.0, 2.0),
+    "a random fraction": inside("msg_id", 0.281, 0.937),
     "a key for each direction": ({"sent_msg_id": 1}, {"recv_msg_id": 1}, {"sent_msg_id": 2}, {"recv_msg_id": 2}),
 }
 SUGGESTED = {
@@ -53,6 +59,11 @@ SUGGESTED = {
         {"id": "e4", "cause": "e3"},
     ),
     "a list": same({"ref": ["shop", 1]}, {"ref": ["shop", 2]}),
+    "the time of the send": inside("sent_at", 1700000000.25, 1700000000.5),
+    "in a sentence": sentences("Sent message {}", "Received message {}"),
+    "after a sign": sentences("handed over the order (id={})", "took the order (id={})"),
+    "after the verb": sentences("sent m{}", "got m{}"),
+    "in quotes": sentences("Sent 'order {}'", "Received 'order {}'"),
     "numbers under two keys": ({"out": 11}, {"in": 11}, {"out": 12}, {"in": 12}),
     "the clock of the send": ({}, {"message": {"lamport": 4}}, {}, {"message": {"lamport": 6}}),
 }
@@ -182,3 +193,17 @@ def test_an_acceptance_by_counting_says_so(tmp_path):
 def test_a_key_that_no_receive_shares_with_a_send_raises_no_doubt(clock, outcome, tmp_path):
     keys = [{"id": f"e{at}", "level": "info"} for at in range(4)]
     assert verified(as_json(records(keys, clock), tmp_path)).outcome == outcome
+
+
+def test_a_clock_in_a_sentence_is_no_id(tmp_path):
+    steps = [("Sent", 4), ("Received", 5), ("Sent", 6), ("Received", 6)]
+    keys = [{"details": f"{verb} a message; the clock was {clock}"} for verb, clock in steps]
+    assert verified(as_json(records(keys, 5), tmp_path)).outcome == "accepted"
+
+
+def test_ids_that_a_float_may_have_rounded_are_refused(tmp_path):
+    path = as_json(records(inside("msg_id", 1.2345678901234568e18, 1.2345678901234568e18), 7), tmp_path)
+    (mapping := tmp_path / "run.map").write_text("node = service\nkind = event\nmsg = msg_id\n", "utf-8")
+    report = verify([path], parse_options([path, "--mapping", str(mapping)]))
+    assert (len(report.errors), len(report.traces)) == (1, 0)
+    assert verified(path).outcome == "accepted"

@@ -1,8 +1,9 @@
 """Finds the keys that may identify a message, also within objects such as `{"message": {"id": 7}}`."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
+from dscheck.traces.logs.meaning.mapping.expressions import message_id_in
 from dscheck.traces.logs.meaning.vocabulary import MESSAGE_IDS, MESSAGE_OBJECTS, plain_name, rank_of_key, words_in
 from dscheck.traces.logs.plain.records import path_of
 from dscheck.traces.logs.plain.survey import Column, Survey
@@ -18,6 +19,14 @@ def columns_with_members(survey: Survey) -> list[Column]:
         for member in _members(survey.columns[key], _MAX_DEPTH):
             found.setdefault(member.source, member)
     return list(found.values())
+
+
+def ids_in_sentences(columns: Iterable[Column]) -> Iterator[Column]:
+    """Yield the ids within those of some columns that have sentences such as `Sent message 7 to P2`."""
+    for column in columns:
+        sentences = ((row, value) for row, value in column.values.items() if isinstance(value, str) and " " in value)
+        if ids := {row: found for row, sentence in sentences if (found := message_id_in(sentence))}:
+            yield Column(f"message_id({column.source})", ids)
 
 
 def _members(column: Column, depth: int) -> Iterator[Column]:

@@ -125,7 +125,7 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
     def selectivity(option: tuple[Column, Column]) -> int:
         """Count the names that are both sent and received."""
         sent, received = option
-        if not (sent.is_scalar_at(sends) and received.is_scalar_at(receives) and sent.covers(sends)):
+        if not (sent.has_ids_at(sends) and received.has_ids_at(receives) and sent.covers(sends)):
             return 0
         return len(sent.names_at(sends) & received.names_at(receives))
 

@@ -8,7 +8,15 @@ from dscheck.base.record import record
 from dscheck.base.wording import hint, listed
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
-from dscheck.traces.logs.meaning.mapping.expressions import ABSENT, NULL, Dropped, MappingLine, Text, expression
+from dscheck.traces.logs.meaning.mapping.expressions import (
+    ABSENT,
+    NULL,
+    Dropped,
+    MappingLine,
+    Text,
+    expression,
+    is_float_id,
+)
 from dscheck.traces.logs.meaning.vocabulary import (
     MESSAGE_IDS,
     MESSAGE_OBJECTS,
@@ -65,6 +73,10 @@ class Column(NamedTuple):
     def is_scalar_at(self, rows: Iterable[int]) -> bool:
         """Return whether these records have only strings and integers, as names are."""
         return all(type(self.values.get(row, "")) in (str, int) for row in rows)
+
+    def has_ids_at(self, rows: Iterable[int]) -> bool:
+        """Like `is_scalar_at`, for the ids of messages. These may have a fraction, as the time of a send does."""
+        return self.is_scalar_at(row for row in rows if not is_float_id(self.values.get(row)))
 
 
 class Events(NamedTuple):

@@ -10,6 +10,7 @@ any of its parts is.
 
 import json
 import re
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from functools import lru_cache, partial
@@ -45,7 +46,13 @@ _NAMES_OR_NUMBERS = ("group", "other.step", "other.step_of", f"other.{REPORTED_L
 _ID_FIELDS = ("node", "peer", "msg", "op", "lock", "key", *_NAMES_OR_NUMBERS)
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=False)
 _LARGEST_ID = 2**64
-_FUNCTION = lazy_pattern(r"(own|date|seconds)\((.*)\)")
+_FUNCTION = lazy_pattern(r"(own|date|seconds|message_id)\((.*)\)")
+# `message 7`, `msg #a7` or `id=7`; `sent m7`; or a text in quotes. Any other number may be a node or a clock.
+_ID_IN_SENTENCE = lazy_pattern(
+    r"(?i:\b(?:message|msg|packet|request|id)(?:[ _]?id)?[ :=#(]*+([a-z_-]*+\d[\w-]*+))"
+    r"|\b(?i:sen[dt]|sends|sending|receiv\w++|recv|got) (m\d++)\b"
+    r"""|(?<!\w)['"]([^'"]++)['"]"""
+)
 _HEXADECIMAL = lazy_pattern(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
 # The start of a JSON object or a Python dict: `{"a"` or `{1:`.
 _OBJECT = lazy_pattern(r"""[\s\ufeff\["]*\{(?:\s*\\?["']|[^:(}]*[:(])""")
@@ -163,7 +170,7 @@ def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Te
     """
     function = _FUNCTION.fullmatch(text)
     if function and name in TIME_FIELDS:
-        is_one_time = function[1] != "own" and " + " not in text  # `ts = date(when)`
+        is_one_time = function[1] in ("date", "seconds") and " + " not in text  # `ts = date(when)`
         if is_one_time:
             convert = partial(_timestamp, line) if function[1] == "date" else _seconds
             return _applied(convert, _path(function[2], place, line))
@@ -267,13 +274,33 @@ def _other_part(terms: list[Term], of: Mapping[str, Any], node: str) -> Any:
 def _term(text: str, place: Place, line: MappingLine) -> Term:
     function = _FUNCTION.fullmatch(text)
     if function:
-        convert = _nanoseconds if function[1] == "seconds" else partial(_own if function[1] == "own" else _date, line)
-        return _applied(convert, _path(function[2], place, line))
+        functions: dict[str, Callable[[Any, str], Any]] = {
+            "own": partial(_own, line),
+            "date": partial(_date, line),
+            "seconds": _nanoseconds,
+            "message_id": lambda value, _: message_id_in(as_text(value)) or NULL,
+        }
+        return _applied(functions[function[1]], _path(function[2], place, line))
     try:
         value = DECODER.decode(text)
     except (ValueError, RecursionError):
         return _path(text, place, line)
     return lambda _, __: value
+
+
+def is_float_id(value: Any) -> bool:
+    """Return whether a value is a float that can identify a message. A larger one may stand for several rounded ids."""
+    return isinstance(value, float) and abs(value) < 2**sys.float_info.mant_dig
+
+
+def message_id_in(sentence: str) -> str | None:
+    """Return the words by which a sentence identifies a message, if it has any.
+
+    >>> [message_id_in(text) for text in ("Sent message 7 to P2", "got m7", "Sent 'hello'", "Sent to P2 at 7")]
+    ['7', 'm7', 'hello', None]
+    """
+    found = _ID_IN_SENTENCE.search(sentence)
+    return found and next(filter(None, found.groups()))
 
 
 def _nanoseconds(value: Any, _: str) -> int:

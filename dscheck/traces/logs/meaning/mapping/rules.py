@@ -25,6 +25,7 @@ from dscheck.traces.logs.meaning.mapping.expressions import (
     Term,
     Text,
     as_text,
+    is_float_id,
     paths_in,
     split_at_arrow,
 )
@@ -234,6 +235,8 @@ class Rule:
         """Convert a value to the type of the field. Remember a text that may change in doing so."""
         if value.__class__ is str and self.name in RECURRING:
             return typed_once(self.name, value, written_as_text=not self.holds_strings)
+        if self.name == "msg" and is_float_id(value):  # pandas writes the id 2 as `2.0` if some rows have none.
+            return typed(self.name, as_text(value))
         if value.__class__ is dict and self.name in ("vars", "vars_before", "args"):
             return {name: decoded_if_valid(entry) for name, entry in value.items()}
         if value.__class__ is not str and not isinstance(value, Text):
