@@ -229,7 +229,7 @@ def _event_in_a_sentence(_: TraceFinding, topic: Topic, reading: Reading) -> Obj
         if unread_names.meaning_within(name) is begins:
             problem = f"The sentence {shortened(name)} was not read, although it may begin a {_NOUNS[topic.check]}."
             suggestion = Suggestion("that sentence begins none", words={name: Meaning.IGNORE})
-            return Objection(problem, suggestion, "Otherwise declare it in a rule file.")
+            return Objection(problem, suggestion, "If it does, declare it in a rule file: see `dscheck verify -h`.")
     return None
 
 
