@@ -55,7 +55,8 @@ def weighed(finding: TraceFinding, reading: Reading) -> Weighed:
         return Weighed(finding)
     if _is_only_a_tie_in_time(finding, topic):
         return weighed(accepted(CLOCKS, "each receive is later than its send", counts=finding.counts), reading)
-    if finding.outcome is TraceOutcome.UNKNOWN and (objection := unread_ids.unread_id(finding, topic, reading)):
+    is_unknown = finding.outcome is TraceOutcome.UNKNOWN
+    if is_unknown and isinstance(objection := unread_ids.unread_id(finding, topic, reading), Objection):
         return Weighed(finding, objection.suggestion)
     tests = {TraceOutcome.REJECTED: _OF_REJECTIONS, TraceOutcome.ACCEPTED: _OF_ACCEPTANCES}.get(finding.outcome, ())
     for test in tests:

@@ -43,8 +43,11 @@ class _Pairing(NamedTuple):
         return Suggestion(assumes, fields={"msg": sent, "recv_msg": received})
 
 
-def unread_id(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | None:
-    """Object to an acceptance that an unread key contradicts, or to another result if one gives each receive a send."""
+def unread_id(finding: TraceFinding, topic: Topic, reading: Reading) -> Objection | Reading | None:
+    """Object to an acceptance that an unread key contradicts, or to another result if one gives each receive a send.
+
+    If the trace is rejected with that key too, return the reading by the key, which blames the right send.
+    """
     is_accepted = finding.outcome is TraceOutcome.ACCEPTED
     depends_on_pairs = finding.counts.get(UNPAIRED_RECEIVES) and (is_accepted or finding.kind in _OF_PAIRING)
     if topic.check != CLOCKS or not depends_on_pairs or "msg" in reading.options.fields:
@@ -61,6 +64,10 @@ def unread_id(finding: TraceFinding, topic: Topic, reading: Reading) -> Objectio
         likely = next(iter(exact), None)
     if likely is None:
         return None
+    if finding.outcome is TraceOutcome.REJECTED:
+        paired = reading.under(likely.suggestion())
+        if (own := paired.finding(CLOCKS)) and own.outcome is TraceOutcome.REJECTED:
+            return paired
     problem = f"The send of some receive is not known, but `{likely.received.source}` may identify it."
     otherwise = "If no key identifies a message, pass --field msg=null."
     return Objection(problem, likely.suggestion(), otherwise, FindingKind.UNREAD_ID)
@@ -94,7 +101,9 @@ class _Messages:
         self._peers = sources.get("peer", [])
         self._names = sources.get("msg", [])
         logged = columns_with_members(recognition.survey)
-        self._columns = [*logged, *ids_in_sentences(logged)]
+        clocks = sources.get("lc", [])
+        self._in_sentences = [one for one in ids_in_sentences(logged) if not any(_repeats(one, lc) for lc in clocks)]
+        self._columns = [*logged, *self._in_sentences]
         read = {column.source for columns in sources.values() for column in columns}
         read.update(column.source for column in recognition.nodes.columns)
         read.update([events.column.source] if events else [])
@@ -115,12 +124,18 @@ class _Messages:
         shared = [column for column in self._unread if self._is_repeated(_Pairing(column, column))]
         shared.sort(key=lambda column: (not has_id_in_name(column), -len(column.names_at(self._sends))))
         # A sequence number identifies a message only together with its sender, or with its type.
-        parts = combinations([*shared[:_MAX_JOINED], *self._names], 2)
+        strong = [column for column in shared if not self._is_weak(column)]
+        parts = combinations([*strong[:_MAX_JOINED], *self._names], 2)
         together = [column for two in parts if self._is_repeated(_Pairing(column := _joined_column(two), column))]
         scalars = [column for column in self._columns if column.has_ids_at(self._sends)]
         across = [_Pairing(sent, received) for received in self._unread for sent in scalars if sent is not received]
         same = [_Pairing(column, column) for column in (*shared, *together)]
-        return same + [pairing for pairing in across if self.is_exact(pairing) or self._is_reference(pairing)]
+        found = same + [pairing for pairing in across if self.is_exact(pairing) or self._is_reference(pairing)]
+        return [pairing for pairing in found if not any(map(self._is_weak, pairing)) or self.is_exact(pairing)]
+
+    def _is_weak(self, column: Column) -> bool:
+        """Return whether a key may well repeat by chance: a float such as a latency, or a number in a sentence."""
+        return column in self._in_sentences or not column.is_scalar_at((*self._sends, *self._receives))
 
     def _is_reference(self, pairing: _Pairing) -> bool:
         """Return whether the receives repeat another key of the sends. Two counters may agree by chance."""
@@ -162,6 +177,10 @@ class _Messages:
     def _peer_at(self, row: int) -> str | None:
         names = (str(column.values[row]) for column in self._peers if row in column.values)
         return next((name for name in names if name != self._nodes.get(row) and name in self._known_nodes), None)
+
+
+def _repeats(column: Column, other: Column) -> bool:
+    return all(value == str(other.values.get(row)) for row, value in column.values.items())
 
 
 def _joined_column(columns: tuple[Column, ...]) -> Column:

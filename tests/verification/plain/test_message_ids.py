@@ -42,6 +42,7 @@ RECOGNIZED = {
     "an unknown object": inside("letter.id", "o-1", "p-1"),
     "correlation": inside("correlation", "o-1", "p-1"),
     "as pandas writes integers": inside("msg_id", 1.0, 2.0),
+    "a float only at the send": ({"msg_id": 1.0}, {"msg_id": 1}, {"msg_id": 2.0}, {"msg_id": 2}),
     "a random fraction": inside("msg_id", 0.281, 0.937),
     "a key for each direction": ({"sent_msg_id": 1}, {"recv_msg_id": 1}, {"sent_msg_id": 2}, {"recv_msg_id": 2}),
 }
@@ -62,7 +63,12 @@ SUGGESTED = {
     "the time of the send": inside("sent_at", 1700000000.25, 1700000000.5),
     "in a sentence": sentences("Sent message {}", "Received message {}"),
     "after a sign": sentences("handed over the order (id={})", "took the order (id={})"),
-    "after the verb": sentences("sent m{}", "got m{}"),
+    "after the verb": sentences("sent M{}", "got M{}"),
+    "after a type": sentences("Sent PING {}", "Received PING {}"),
+    "with a point": sentences("Sent message 1.{}", "Received message 1.{}"),
+    "behind a quoted type": sentences("Sent 'PING' message {}", "Received 'PING' message {}"),
+    "behind a node": sentences("Node id=8 sent (id={})", "Node id=9 got (id={})"),
+    "in a printed dict": sentences("Sent {{'type': 'DATA', 'id': {}}}", "Got {{'type': 'DATA', 'id': {}}}"),
     "in quotes": sentences("Sent 'order {}'", "Received 'order {}'"),
     "numbers under two keys": ({"out": 11}, {"in": 11}, {"out": 12}, {"in": 12}),
     "the clock of the send": ({}, {"message": {"lamport": 4}}, {}, {"message": {"lamport": 6}}),
@@ -146,8 +152,8 @@ def test_an_id_in_a_list_of_native_dicts(clock, outcome):
     assert dscheck.verify(trace, fields={"msg": "correlation"}).outcome == outcome
 
 
-def test_counting_blames_no_send_if_a_key_may_identify_it(tmp_path):
-    assert_paired(followed(as_json(records(SUGGESTED["a number"], 2), tmp_path)), "rejected")
+def test_a_rejection_under_every_pairing_blames_the_send_of_the_likely_id(tmp_path):
+    assert_paired(verified(as_json(records(SUGGESTED["a number"], 2), tmp_path)), "rejected")
 
 
 @TWINS
@@ -195,10 +201,26 @@ def test_a_key_that_no_receive_shares_with_a_send_raises_no_doubt(clock, outcome
     assert verified(as_json(records(keys, clock), tmp_path)).outcome == outcome
 
 
-def test_a_clock_in_a_sentence_is_no_id(tmp_path):
-    steps = [("Sent", 4), ("Received", 5), ("Sent", 6), ("Received", 6)]
-    keys = [{"details": f"{verb} a message; the clock was {clock}"} for verb, clock in steps]
-    assert verified(as_json(records(keys, 5), tmp_path)).outcome == "accepted"
+@pytest.mark.parametrize(
+    ("key", "values"),
+    [
+        ("details", ["Sent message (4)", "Received message (5)", "Sent message (6)", "Received message (7)"]),
+        ("details", ["Sent message 1", "Received message 2", "Sent message 2", "Received message 1"]),
+        ("latency", [0.1, 0.2, 0.2, 0.1]),
+        ("payload", [0.1, 0.2, 0.2, 0.1]),
+    ],
+    ids=["clock", "counter", "latency", "average"],
+)
+def test_a_value_that_repeats_by_chance_is_no_id(key, values, tmp_path):
+    assert verified(as_json(records([{key: value} for value in values], 7), tmp_path)).outcome == "accepted"
+
+
+def test_the_own_clock_in_a_sentence_is_no_id(tmp_path):
+    steps = [("a", "send", 1), ("a", "send", 2), ("a", "send", 3), ("b", "recv", 2), ("b", "recv", 3)]
+    trace = [
+        {"service": one, "event": kind, "lamport": at, "details": f"{kind} message {at}"} for one, kind, at in steps
+    ]
+    assert verified(as_json(trace, tmp_path)).outcome == "accepted"
 
 
 def test_ids_that_a_float_may_have_rounded_are_refused(tmp_path):

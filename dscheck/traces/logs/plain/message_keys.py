@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from dscheck.traces.logs.meaning.mapping.expressions import message_id_in
 from dscheck.traces.logs.meaning.vocabulary import MESSAGE_IDS, MESSAGE_OBJECTS, plain_name, rank_of_key, words_in
 from dscheck.traces.logs.plain.records import path_of
 from dscheck.traces.logs.plain.survey import Column, Survey
+from dscheck.traces.logs.syntax.message_ids import message_id_in
 
 _MAX_DEPTH = 4
 _MAX_PARTS = 3  # of an id that is a list, such as a sender and a number

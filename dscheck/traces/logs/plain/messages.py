@@ -9,7 +9,7 @@ from collections import Counter
 from typing import NamedTuple
 
 from dscheck.traces.logs.meaning.vocabulary import KEYS, Form, Meaning, rank_of_key
-from dscheck.traces.logs.plain.message_keys import columns_with_members, is_named_as_id
+from dscheck.traces.logs.plain.message_keys import columns_with_members, has_id_in_name, is_named_as_id
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
 from dscheck.traces.logs.plain.topic import meanings, origin, translated
 
@@ -125,9 +125,9 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
     def selectivity(option: tuple[Column, Column]) -> int:
         """Count the names that are both sent and received."""
         sent, received = option
-        if not (sent.has_ids_at(sends) and received.has_ids_at(receives) and sent.covers(sends)):
+        if not (_may_pair(survey, sent, sends) and _may_pair(survey, received, receives) and sent.covers(sends)):
             return 0
-        return len(sent.names_at(sends) & received.names_at(receives))
+        return len(_ids_at(sent, sends) & _ids_at(received, receives))
 
     best = max(options, key=selectivity, default=None)
     if best is None or not (selectivity(best) or "msg" in survey.stated.fields):
@@ -140,6 +140,17 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
         return MessageReading(translated("msg", messages.column, nouns), [], {})
     rules = [f"send.msg = {sent.source}", f"recv.msg = {received.source}"]
     return MessageReading(rules, origin("message", [received]), {"msg": [received]})
+
+
+def _may_pair(survey: Survey, column: Column, rows: list[int]) -> bool:
+    """Return whether a key may pair messages. A float under a key such as `payload` is more likely a measurement."""
+    is_meant_as_id = has_id_in_name(column) or "msg" in survey.stated.fields
+    return column.has_ids_at(rows) if is_meant_as_id else column.is_scalar_at(rows)
+
+
+def _ids_at(column: Column, rows: list[int]) -> set[str]:
+    """Return the distinct ids of some records. A mapping reads `2.0` as 2."""
+    return {name.removesuffix(".0") for name in column.names_at(rows)}
 
 
 def _tells_sends_apart(column: Column, sends: list[int], receives: list[int]) -> bool:

@@ -8,15 +8,7 @@ from dscheck.base.record import record
 from dscheck.base.wording import hint, listed
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
-from dscheck.traces.logs.meaning.mapping.expressions import (
-    ABSENT,
-    NULL,
-    Dropped,
-    MappingLine,
-    Text,
-    expression,
-    is_float_id,
-)
+from dscheck.traces.logs.meaning.mapping.expressions import ABSENT, NULL, Dropped, MappingLine, Text, expression
 from dscheck.traces.logs.meaning.vocabulary import (
     MESSAGE_IDS,
     MESSAGE_OBJECTS,
@@ -28,6 +20,7 @@ from dscheck.traces.logs.meaning.vocabulary import (
 )
 from dscheck.traces.logs.plain.records import Record
 from dscheck.traces.logs.syntax.fields import typed
+from dscheck.traces.logs.syntax.message_ids import is_float_id
 from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
 
 MAX_LISTED = 30

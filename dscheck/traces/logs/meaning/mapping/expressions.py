@@ -10,7 +10,6 @@ any of its parts is.
 
 import json
 import re
-import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from functools import lru_cache, partial
@@ -27,6 +26,7 @@ from dscheck.traces.logs.syntax.clock_parsing import clock_in_text
 from dscheck.traces.logs.syntax.fields import typed
 from dscheck.traces.logs.syntax.header_settings import constant
 from dscheck.traces.logs.syntax.json_text import DECODER
+from dscheck.traces.logs.syntax.message_ids import message_id_in
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, LogRecord, nested_object
 from dscheck.traces.logs.syntax.times.time_formats import in_known_layout
 from dscheck.traces.logs.syntax.times.timestamps import (
@@ -47,12 +47,6 @@ _ID_FIELDS = ("node", "peer", "msg", "op", "lock", "key", *_NAMES_OR_NUMBERS)
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=False)
 _LARGEST_ID = 2**64
 _FUNCTION = lazy_pattern(r"(own|date|seconds|message_id)\((.*)\)")
-# `message 7`, `msg #a7` or `id=7`; `sent m7`; or a text in quotes. Any other number may be a node or a clock.
-_ID_IN_SENTENCE = lazy_pattern(
-    r"(?i:\b(?:message|msg|packet|request|id)(?:[ _]?id)?[ :=#(]*+([a-z_-]*+\d[\w-]*+))"
-    r"|\b(?i:sen[dt]|sends|sending|receiv\w++|recv|got) (m\d++)\b"
-    r"""|(?<!\w)['"]([^'"]++)['"]"""
-)
 _HEXADECIMAL = lazy_pattern(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
 # The start of a JSON object or a Python dict: `{"a"` or `{1:`.
 _OBJECT = lazy_pattern(r"""[\s\ufeff\["]*\{(?:\s*\\?["']|[^:(}]*[:(])""")
@@ -286,21 +280,6 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
     except (ValueError, RecursionError):
         return _path(text, place, line)
     return lambda _, __: value
-
-
-def is_float_id(value: Any) -> bool:
-    """Return whether a value is a float that can identify a message. A larger one may stand for several rounded ids."""
-    return isinstance(value, float) and abs(value) < 2**sys.float_info.mant_dig
-
-
-def message_id_in(sentence: str) -> str | None:
-    """Return the words by which a sentence identifies a message, if it has any.
-
-    >>> [message_id_in(text) for text in ("Sent message 7 to P2", "got m7", "Sent 'hello'", "Sent to P2 at 7")]
-    ['7', 'm7', 'hello', None]
-    """
-    found = _ID_IN_SENTENCE.search(sentence)
-    return found and next(filter(None, found.groups()))
 
 
 def _nanoseconds(value: Any, _: str) -> int:

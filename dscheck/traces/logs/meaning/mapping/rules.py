@@ -25,12 +25,12 @@ from dscheck.traces.logs.meaning.mapping.expressions import (
     Term,
     Text,
     as_text,
-    is_float_id,
     paths_in,
     split_at_arrow,
 )
 from dscheck.traces.logs.syntax.fields import typed
 from dscheck.traces.logs.syntax.header_settings import constant
+from dscheck.traces.logs.syntax.message_ids import is_float_id
 from dscheck.traces.logs.syntax.times.timestamps import Seconds
 
 OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
