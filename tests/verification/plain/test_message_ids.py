@@ -65,11 +65,12 @@ SUGGESTED = {
     "after a sign": sentences("handed over the order (id={})", "took the order (id={})"),
     "after the verb": sentences("sent M{}", "got M{}"),
     "after a type": sentences("Sent PING {}", "Received PING {}"),
+    "behind the peer": sentences("Sent to P8: Hello {}", "Received from P9: Hello {}"),
     "with a point": sentences("Sent message 1.{}", "Received message 1.{}"),
     "behind a quoted type": sentences("Sent 'PING' message {}", "Received 'PING' message {}"),
     "behind a node": sentences("Node id=8 sent (id={})", "Node id=9 got (id={})"),
     "in a printed dict": sentences("Sent {{'type': 'DATA', 'id': {}}}", "Got {{'type': 'DATA', 'id': {}}}"),
-    "in quotes": sentences("Sent 'order {}'", "Received 'order {}'"),
+    "in quotes": sentences("Handed over 'order {}'", "Took 'order {}'"),
     "numbers under two keys": ({"out": 11}, {"in": 11}, {"out": 12}, {"in": 12}),
     "the clock of the send": ({}, {"message": {"lamport": 4}}, {}, {"message": {"lamport": 6}}),
 }

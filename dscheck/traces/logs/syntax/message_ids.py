@@ -13,7 +13,7 @@ _ID = r"([a-z_-]*+\d(?:[\w-]|[.:](?=\w))*+)"  # `7`, `m7`, `1.2` or `P1:2`
 _IN_SENTENCE = (
     lazy_pattern(rf"(?i)\b(?:message|msg|packet|request)(?:[ _]?id)?[ :=#(\[]*+{_ID}"),
     lazy_pattern(rf"""(?i)\b(?:id|seq)\b[ :=#'"]*+{_ID}"""),
-    lazy_pattern(rf"(?i)\b(?:sen[dt]|sends|sending|receiv\w++|recv|got) (?:[a-z]++ )?#?{_ID}"),
+    lazy_pattern(rf"(?i)\b(?:sen[dt]|sends|sending|receiv\w++|recv|got)\b.{{,80}}?\b{_ID}"),
     lazy_pattern(r"""(?<!\w)['"]([^'"]++)['"]"""),
 )
 
