@@ -69,7 +69,7 @@ def test_prose_gets_no_verdict(write, name):
 @pytest.mark.second_tier
 def test_advice_lists_the_keys_seen_and_those_needed(write):
     (error,) = dscheck.verify(write(CASES["nested_json"]["app.log"].replace("TERM", "2"))).errors
-    assert all(word in error.help for word in ("attr.newState", "svc", "role, term", "--mapping", "dscheck events"))
+    assert all(word in error.help for word in ("attr.newState", "svc", "role=leader", "--mapping", "dscheck events"))
 
 
 @pytest.mark.second_tier
