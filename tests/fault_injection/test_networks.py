@@ -86,7 +86,8 @@ import os, socket, time
 listener = socket.create_server(("127.0.0.1", 5001))
 open(f"{tmp_path}/bound-{{os.environ['SEED']}}", "w").close()
 while not all(os.path.exists(f"{tmp_path}/bound-{{seed}}") for seed in (1, 2)): time.sleep(0.02)
-print("ready, and works")
+print("works")
+print("ready")
 input()
 """
     (tmp_path / "node.py").write_text(program, "utf-8")

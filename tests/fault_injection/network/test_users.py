@@ -36,7 +36,9 @@ def test_ordinary_user_stays_himself_and_only_his_faults_may_configure_the_netwo
     require_namespaces(for_partitions=True)
     listens = f"""{sys.executable} -c 'import socket; socket.create_server(("127.0.0.1", 80))'"""
     has_no_capability = "! grep -E '^Cap(Inh|Prm|Eff|Amb):.*[1-9a-f]' /proc/self/status"
-    node = f'[ "$(id -u):$(id -g)" = 1000:1000 ] && {has_no_capability} && {listens} && echo ready, works && {IDLE}'
+    node = (
+        f'[ "$(id -u):$(id -g)" = 1000:1000 ] && {has_no_capability} && {listens} && echo works && echo ready && {IDLE}'
+    )
     mtu = "PATH=$PATH:/usr/sbin:/sbin ip link set lo mtu"
     faults = {"kinds": ["shrink", "isolate", "restart"], "count": 3, "commands": {"shrink": [f"{mtu} 9000"] * 2}}
     file = write_run_file(tmp_path, nodes={"1": node}, faults=faults)
@@ -49,7 +51,7 @@ def test_root_may_drop_its_privileges(tmp_path, prefix):
     drop = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
     if os.geteuid() or not shutil.which("setpriv") or subprocess.run([*drop, "true"], check=False).returncode:
         pytest.skip("this needs root and `setpriv`")
-    node = f"""{" ".join(drop)} sh -c 'cd "$PWD" && [ $(id -u) = 65534 ] && echo ready, works && {IDLE}'"""
+    node = f"""{" ".join(drop)} sh -c 'cd "$PWD" && [ $(id -u) = 65534 ] && echo works && echo ready && {IDLE}'"""
     file = write_run_file(tmp_path, nodes={"1": node}, private_network=True, faults={"kinds": ["pause"]})
     output_of(*prefix, sys.executable, "-m", "dscheck", "run", file, "--runs", "1")
 
