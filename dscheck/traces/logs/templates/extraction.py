@@ -9,6 +9,7 @@ that needs more care, such as one that matches two templates, is marked *irregul
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import filterfalse, islice, repeat
+from operator import is_not
 from typing import TYPE_CHECKING, Any
 
 from dscheck.language.rules.matches import MATCH, declared_captures
@@ -145,7 +146,8 @@ class Extraction:
         )
         self._plans = ShapePlans(EntryParts())
         # No variety of messages slows down the readers of text and JSON, but only shapes give every line its fields.
-        self._block_readers = [self._by_layout, self._by_shapes][:: -1 if self._needs_native_events else 1]
+        # Bound methods would form a cycle, which keeps the table alive while the rules are checked.
+        self._block_readers = [Extraction._by_layout, Extraction._by_shapes][:: -1 if self._needs_native_events else 1]
         self._heads = Heads()
         self._heads_in_envelopes = Heads(needs_dates=False)
         self._layouts: dict[tuple[str, ...], Layout | None] = {}
@@ -412,10 +414,10 @@ class Extraction:
             return payloads and GoBlock(payloads, go, self.skipped)
         found = []
         for read in list(self._block_readers):
-            if columns := read(block):
+            if columns := read(self, block):
                 found.append(columns)
                 if len(columns.irregular) <= _MAX_IRREGULAR * block.line_count:
-                    self._block_readers.sort(key=read.__ne__)  # It will probably suit the next block too.
+                    self._block_readers.sort(key=partial(is_not, read))  # It will probably suit the next block too.
                     break
         return min(found, key=lambda columns: len(columns.irregular), default=None)
 
