@@ -8,7 +8,7 @@ from dscheck.base.lazy_pattern import lazy_pattern
 _NODE = r"(?:node|process|peer|machine)"
 # `to P2`, `from process id 2` and `Node id=1` name nodes.
 _NAME_OF_NODE = lazy_pattern(rf"""(?i)\b(?:to|from|{_NODE})(?: {_NODE})?(?: id)?[ =:#]++['"]?[\w.:-]++['"]?""")
-_ID = r"([a-z_-]*+\d(?:[\w-]|[.:](?=\w))*+)"  # `7`, `m7`, `1.2` or `P1:2`
+_ID = r"([a-z_-]*+\d(?>[\w-]|[.:](?=\w))*+)"  # `7`, `m7`, `1.2` or `P1:2`
 # The forms of an id, likeliest first.
 _IN_SENTENCE = (
     lazy_pattern(rf"(?i)\b(?:message|msg|packet|request)(?:[ _]?id)?[ :=#(\[]*+{_ID}"),
