@@ -15,7 +15,7 @@ from dscheck.traces.events.event import LineCounts, Place
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming, warned
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.entries import entry_of_text
-from dscheck.traces.logs.meaning.vocabulary import Meaning
+from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
 from dscheck.traces.logs.sentences.lines import Sampled
 from dscheck.traces.logs.sentences.names import holders_in, nodes_in
@@ -73,6 +73,7 @@ class _OfFile:
         self.nodes = nodes_in([log])
         self.holders = {meaning: holders_in([log], meaning) for meaning, _ in _BEGINNINGS.values()}
         self.repetition = next(_repetitions(log), None) if log.captures("lc", "vc") else None
+        self.bare_receive = next(_bare_receives(log), None)
         self.unnamed_release = log.unnamed_release
         self.lone_release = next(_lone_releases(log), None)
 
@@ -155,6 +156,11 @@ class Account:
             text = f"A peer such as {shortened(peer)} ({place}) is not one node, and counts as not logged."
             remedy = "" if re.search("[ ,&+]", peer) else f" --node {peer}=NODE would name it."
             finding = assuming(finding, Assumption(AssumptionKind.SCOPE, text + remedy))
+        has_clocks = any(word.captures("lc") or word.captures("vc") for word in self._words)
+        if has_clocks and (receive := next(filter(None, (file.bare_receive for file in files)), None)):
+            problem = f"The receive at {receive} has no clock, so it was not compared with its send."
+            remedy = "Log its clock, and capture it as in the other templates."
+            finding = warned(finding, Omission(FindingKind.UNREAD_CLOCK, problem, remedy, place=receive))
         if repetition := next((file.repetition for file in files if file.repetition), None):
             problem = f"The clock does not advance at {repetition}, which is allowed only if that line is no new event."
             remedy = "If it is none, give it the meaning `ignore`."
@@ -189,6 +195,17 @@ def _lone_releases(log: MatchedLog) -> Iterator[Place]:
             releases[node, line.word.text] += 1
             if releases[node, line.word.text] > acquires[node]:
                 yield Place(log.file, line.number)
+
+
+def _bare_receives(log: MatchedLog) -> Iterator[Place]:
+    """Yield the receives to which neither a capture nor a key gives a clock."""
+    bare = [word for word in log.words if word.meaning is Meaning.RECV and {"lc", "vc"}.isdisjoint(word.names)]
+    if not bare:
+        return
+    for line in log.lines:
+        ranks = (rank_of_key(key, field) for key in line.record for field in ("lc", "vc", "clock"))
+        if line.word in bare and all(rank is None for rank in ranks):
+            yield Place(log.file, line.number)
 
 
 def _for_templates(text: str) -> str:

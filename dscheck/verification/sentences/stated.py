@@ -1,5 +1,6 @@
 """Verifies logs by the templates of `--word`."""
 
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -19,10 +20,12 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
 from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name
 from dscheck.traces.logs.plain.records import message_in
+from dscheck.traces.logs.plain.topic import CLOCKS
 from dscheck.traces.logs.sentences import names
-from dscheck.traces.logs.sentences.drafting import TOPICS, DraftedWord, Drafter
+from dscheck.traces.logs.sentences.drafting import TOPICS, DraftedWord, Drafter, with_skipped_value
 from dscheck.traces.logs.sentences.lines import Sample, Sampled, form_of, sample_of
 from dscheck.traces.logs.sentences.rewriting import MatchedLog, with_one_key_of_time
+from dscheck.traces.logs.sentences.slots import ordering_slots
 from dscheck.traces.logs.sentences.words import ENDINGS, OPTIONAL, BadWord, Word, has_hole, meaning_named, word_of
 from dscheck.traces.logs.templates.template_mining import with_named_holes
 from dscheck.traces.options import VerifyOptions
@@ -193,6 +196,7 @@ class _Settling:
         guesses = [
             Guess(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, self._unread_lines),
             Guess(GuessTopic.ID, FindingKind.UNREAD_ID, self._skipped_values),
+            Guess(GuessTopic.TIME, FindingKind.UNCLEAR_READING, self._skipped_times),
         ]
         settled = []
         for finding in result.findings:
@@ -238,15 +242,15 @@ class _Settling:
 
     def _unread_lines(self, finding: TraceFinding) -> Iterator[Alternative[Mapping[str, str]]]:
         """Yield the reading in which the lines that no template matches mean what the draft takes them for."""
+        needs_ends = finding.outcome is TraceOutcome.REJECTED
         unread: dict[str, tuple[DraftedWord, Sampled]] = {}
         for drafted in self._drafter.of_topic(finding.check).words:
             members = (member for guess in drafted.guesses for member in guess.kind.members.values())
             member = next((one for one in members if self._word_for(one) is None), None)
-            if member and drafted.meaning is not Meaning.LOCAL:
+            if member and not (needs_ends and drafted.meaning is Meaning.LOCAL):  # It can only add a violation.
                 unread[drafted.template.text] = drafted, member
         events = [pair for pair in unread.values() if pair[0].meaning is not Meaning.IGNORE]
         # Further ends cannot make holds overlap, and further beginnings cannot part them.
-        needs_ends = finding.outcome is TraceOutcome.REJECTED
         relevant = [
             (drafted, member)
             for drafted, member in events
@@ -290,6 +294,35 @@ class _Settling:
             needed = {word.text: word.meaning.value for word in stated if _takes_more(word, drafts, sample)}
             words = ignored | better | needed
             yield Alternative(evidence, words, Suggestion(f"it is the `{name}` of the message", words=words))
+
+    def _skipped_times(self, finding: TraceFinding) -> Iterator[Alternative[Mapping[str, str]]]:
+        """Yield the reading that also captures a time or a logical clock which the templates skip without `{_}`."""
+        longer: defaultdict[str, list[Word]] = defaultdict(list)
+        skipped = []
+        for kind in self._drafter.kinds:
+            word = self._word_for(kind.example)
+            if word is None or word.meaning is Meaning.IGNORE:
+                continue
+            found = ordering_slots(kind, of_clocks=finding.check == CLOCKS)
+            is_stated = any(map(word.captures, ("lc", "vc") if finding.check == CLOCKS else ("ts",)))
+            for name, slot in found.items():
+                is_skipped = not is_stated and slot.values[0] not in _values_in(word, kind.example)
+                if is_skipped and (text := with_skipped_value(word.text, kind, name, slot)):
+                    longer[word.text].append(word_of(text, word.meaning))
+                    skipped.append((slot.values[0], Place(kind.example.file, kind.example.sentence.line)))
+        if not skipped:
+            return
+        words = {}
+        for word in self._reading.words:
+            words |= {one.text: word.meaning.value for one in longer[word.text]}
+            if not longer[word.text] or _takes_more(word, longer[word.text], self._reading.logs.sample):
+                words[word.text] = word.meaning.value
+        value, place = skipped[0]
+        noun = "clock" if finding.check == CLOCKS else "time"
+        problem = f"The templates skip {shortened(value)} in {place}, which may be the {noun} of the event."
+        evidence = Doubt(Cause.AMBIGUOUS, problem, f"If it is not, write `{DISCARD}` in its place.", place)
+        suggestion = Suggestion(f"it is the {noun}", words=words)
+        yield Alternative(evidence, words, suggestion, conflicts=(FindingKind.CLOCK_BEHIND_A_SEND,))
 
 
 def _takes_more(word: Word, others: Sequence[Word], sample: Sample) -> bool:

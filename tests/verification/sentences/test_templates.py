@@ -25,6 +25,14 @@ NUMBERED = ["P1 sent note 71, clock 1", "P1 sent note 72, clock 2", "P1 sent not
 NUMBERED += ["P2 received note 73, clock 3", "P2 received note 71, clock 4"]
 # P3 can only have received the second send, unless that of clock 1 went to it too.
 TWO_SENDS = ["P1 sent to {}, clock 1", "P1 sent to 3, clock 5", "P3 received it, clock 2"]
+PING_PONG = ["P1 sent it, clock 1", "P2 received it, clock 2", "P2 sent it, clock 3", "P1 received it, clock 4"]
+LOCAL_STEPS = [*PING_PONG, *(f"P1 does a local step, clock {clock}" for clock in (5, 6, 7))]
+HEARD = f"{CLOCKS} --word 'P{{node}} heard=recv'"
+
+
+def dated(*seconds):
+    return [f"{line} at 10:00:0{second}" for line, second in zip(TURNS, seconds, strict=True)]
+
 
 CASES = {
     "turns": (TURNS, LOCK, 0),
@@ -72,6 +80,20 @@ CASES = {
     "a skipped id": (NUMBERED, CLOCKS, 3),
     "a discarded id": (NUMBERED, CLOCKS.replace("...", " note {_}, "), 0),
     "a captured id": (NUMBERED, CLOCKS.replace("...", " note {msg}, "), 1),
+    "a skipped time": (dated(1, 5, 3, 7, 8, 9), LOCK, 3),
+    "a skipped time that agrees with the lines": (dated(1, 2, 3, 7, 8, 9), LOCK, 0),
+    "a discarded time": (dated(1, 5, 3, 7, 8, 9), LOCK.replace("s=", "s at {_}="), 0),
+    "an unread local step": ([*PING_PONG, "P1 does a local step, clock 2"], CLOCKS, 3),
+    "unread local steps that advance": (LOCAL_STEPS, CLOCKS, 0),
+    "a skipped clock": ([*PING_PONG, "P2 sent it, clock 9", "P1 heard it, clock 2"], HEARD, 3),
+    "a skipped clock behind its send": ([*PING_PONG, "P1 sent it, clock 9", "P2 heard it, clock 4"], HEARD, 3),
+    "a skipped clock that advances": ([*PING_PONG, "P1 sent it, clock 9", "P2 heard it, clock 10"], HEARD, 0),
+    "a receive without a clock, strictly": ([*PING_PONG, "P1 sent it, clock 9", "P2 heard"], f"{HEARD} --strict", 3),
+    "a receive with a pair, strictly": (
+        [*PING_PONG, "P1 sent it, clock 9", "P2 heard lamport=10"],
+        f"{HEARD} --strict",
+        0,
+    ),
     "one receiver": ([line.format("2") for line in TWO_SENDS] + ["P2 received it, clock 2"], PEERS, 1),
     "two receivers": ([line.format("2 and 3") for line in TWO_SENDS] + ["P2 received it, clock 2"], PEERS, 0),
     "a port": ([line.format("5002") for line in TWO_SENDS] + ["P2 received it, clock 2"], PEERS, 0),
@@ -158,7 +180,17 @@ def test_exit_code(tmp_path, lines, options, code):
     assert verified(written(tmp_path, lines), options).exit_code() == code
 
 
-@pytest.mark.parametrize("name", ["an unread acquire", "an unread leader", "a skipped id"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "an unread acquire",
+        "an unread leader",
+        "a skipped id",
+        "a skipped time",
+        "a skipped clock",
+        "an unread local step",
+    ],
+)
 def test_the_suggested_command_finds_the_violation(tmp_path, name):
     lines, options, _ = CASES[name]
     assert followed(verified(written(tmp_path, lines), options)).exit_code() == 1

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from itertools import pairwise, takewhile
 from typing import NamedTuple
 
+from dscheck.language.rules.template_patterns import SKIP
 from dscheck.language.rules.templates import Template, problem_of, template_of
 from dscheck.traces.logs.meaning import word_classes as word
 from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
@@ -21,6 +22,7 @@ from dscheck.traces.logs.sentences.names import node_keys
 
 TOPICS = (LOCKS, LEADERS, CLOCKS)
 _MAX_KINDS = 60  # of each topic, the most frequent first
+_SURELY_LOCAL = ("local", "internal")
 _CLEAR, _IMPLIED, _WEAK = 3, 2, 1  # how surely a clause says that its event happens now
 
 
@@ -306,7 +308,7 @@ def _of_message(kind: Kind, clock: str, slot: Slot) -> Guessed:
             captures = {clock: slot} | ({"to" if is_send else "from": peer} if peer else {})
             return Guessed(kind, Meaning.SEND if is_send else Meaning.RECV, verbs[:1], captures)
     words = [token for token in kind.tokens if word.LOCAL in classes_of(token.text) and token.text not in slot.label]
-    words.sort(key=lambda token: token.text not in ("local", "internal"))
+    words.sort(key=lambda token: token.text not in _SURELY_LOCAL)
     words += (token for token in kind.tokens if token.text.isalpha() and not classes_of(token.text))
     return Guessed(kind, Meaning.LOCAL, words[:1], {clock: slot})
 
@@ -341,13 +343,14 @@ def _with_directions(
     for guess in guesses:
         own = steps[guess.kind]
         jumps = sum(sum(step.values()) > 1 for step in own)
+        ticks = sum(1 in step.values() for step in own)
         if guess.meaning is not Meaning.LOCAL:
             directed.append(guess)
         elif Meaning.RECV not in meanings and 3 * jumps > len(own) > 1:
             directed.append(guess._replace(meaning=Meaning.RECV))
         elif Meaning.SEND not in meanings and (peer := slots.peer_slot(guess.kind, "to", [guess.captures[clock]])):
             directed.append(guess._replace(meaning=Meaning.SEND, captures=guess.captures | {"to": peer}))
-        elif 2 * sum(1 in step.values() for step in own) > len(own):
+        elif 2 * ticks > len(own) or any(token.text in _SURELY_LOCAL for token in guess.words):
             directed.append(guess)
     return sorted(directed, key=lambda one: (list(Meaning).index(one.meaning), -len(one.captures)))
 
@@ -389,6 +392,16 @@ def _template_for(guess: Guessed, others: Sequence[Kind]) -> Template | None:
     fitting = [one for text in texts if not problem_of(text) and _fits(one := template_of("", text, 0), guess)]
     mistakes = Counter({one: sum(_takes(one, kind) for kind in others) for one in fitting})
     return min(fitting, key=mistakes.__getitem__, default=None)
+
+
+def with_skipped_value(text: str, kind: Kind, name: str, slot: Slot) -> str | None:
+    """Extend a template of a kind by a capture, as `{node} enters` to `{node} enters...at {ts}`. None if none fits."""
+    guess = Guessed(kind, Meaning.IGNORE, (), {name: slot})
+    for part in (next(kind.templates((), guess.captures)), f"{{{name}}}"):
+        for longer in (f"{text}{SKIP}{part}", f"{part}{SKIP}{text}", f"{text} {part}", f"{part} {text}"):
+            if not problem_of(longer) and _fits(template_of("", longer, 0), guess):
+                return longer
+    return None
 
 
 def _fits(template: Template, guess: Guessed) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.logs.meaning import word_classes as word
 from dscheck.traces.logs.meaning.detection.log_fields import is_time_key, resembles_time
+from dscheck.traces.logs.meaning.vocabulary import rank_of_key
 from dscheck.traces.logs.meaning.word_classes import classes_in
 from dscheck.traces.logs.sentences.kinds import Kind, Slot
 from dscheck.traces.logs.sentences.names import node_keys
@@ -138,6 +139,18 @@ def lamport_slot(kind: Kind, *, allows_time: bool) -> Slot | None:
         if before in clocks and slot.label == ["to"] and _is_number(slot) and slot.token and before.token:
             clocks += [slot] if re.search("[>→]", kind.template[before.token.position : slot.token.position]) else []
     return max(reversed(clocks), key=score, default=None)
+
+
+def ordering_slots(kind: Kind, *, of_clocks: bool) -> dict[str, Slot]:
+    """Return the holes with a logical clock, or else with a time, unless a usual key has that value."""
+    keys = kind.example.sentence.fields
+    if not of_clocks:
+        found = {"ts": time_slot(kind)}
+    elif any(rank_of_key(key, field) is not None for key in keys for field in ("lc", "vc", "clock")):
+        return {}
+    else:
+        found = {"vc": vector_slot(kind), "lc": lamport_slot(kind, allows_time=False)}
+    return {name: slot for name, slot in found.items() if slot and slot.token}
 
 
 def peer_slot(kind: Kind, side: str, taken: Collection[Slot]) -> Slot | None:
