@@ -262,6 +262,12 @@ def _in_layout(story: log_layouts.Story, layout: log_layouts.Layout, *rules: str
 
 
 _DEADLINE = (*log_layouts.TEMPLATES, log_layouts.DEADLINE)
+# These logs are read in bulk. A line that must be read separately takes about ten times as long:
+# - For rules on text, or on JSON with a message, that is rare, however much the messages vary.
+# - In the other layouts, it happens if few other lines have the same logger, level and punctuation. For the built-in
+#   checks, the lines must have the same words too.
+# - It happens to every entry of journald's exports, JSON arrays and tables of messages. For the built-in checks, it
+#   also happens to every entry of other exports.
 LAYOUTS = Table(
     "200,000 lines in the layouts of common loggers",
     {

@@ -91,7 +91,7 @@ def test_search_finds_a_phrase_in_the_text(capsys):
         ("partition of the network", "faults#partitions"),
         ("for loop", "language#the-order-of-a-loop"),
         ("z3", "real-time#timing-blocks"),
-        ("mutual exclusion", "log-verdicts#mutual-exclusion"),
+        ("mutual exclusion", "trace-checks#mutual-exclusion"),
         ("LTL", "liveness#general-formulas"),
         ("weak fairness", "liveness#fairness-rules"),
         ("stuttering", "liveness#fairness-rules"),

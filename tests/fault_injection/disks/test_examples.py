@@ -32,7 +32,7 @@ def test_only_a_loss_of_power_finds_the_missing_sync_of_the_store(tmp_path, monk
 
 @pytest.mark.parametrize("bug", ["", "term", "vote", "log"])
 def test_rules_of_the_manual_find_what_raft_has_not_synced(tmp_path, monkeypatch, bug):
-    section = (ROOT / "docs/reference/run-files.md").read_text("utf-8").partition("durable?")[2]
+    section = (ROOT / "docs/programs/raft.md").read_text("utf-8").partition("durable?")[2]
     rules, run_file = re.findall(r"(?s)```\w+\n(.*?)```", section)[:2]
     shipped = (ROOT / "specs/rules/raft_rules.dsc").read_text("utf-8")
     (tmp_path / "raft_rules.dsc").write_text(f"{shipped}\n{rules}", "utf-8")

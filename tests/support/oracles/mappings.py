@@ -1,4 +1,4 @@
-"""A reference interpreter of docs/reference/log-formats.md, which shares no code with dscheck.
+"""A reference interpreter of docs/reference/mapping-files.md, which shares no code with dscheck.
 
 It reads records as JSON values. All that it knows of a format is a `Writing`: how that format types its values.
 """

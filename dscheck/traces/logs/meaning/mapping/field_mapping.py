@@ -4,7 +4,7 @@ A *whole operation* is one record for both ends of an operation, such as a table
 parameter `of` is always the logged record.
 
 A rule such as `node = event.nid` gives a field the value of an expression. Indented lines such as `Send* -> send`
-translate that value. docs/reference/log-formats.md describes the syntax, and `header_fields` handles the `header.`
+translate that value. docs/reference/mapping-files.md describes the syntax, and `header_fields` handles the `header.`
 rules.
 
 This is the only evaluator. A reader supplies records, as a `TextRecord` if their strings have no types, and passes no
