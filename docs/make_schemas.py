@@ -13,8 +13,7 @@ from pathlib import Path
 from types import UnionType
 from typing import Annotated, Any, Literal, get_args, get_origin
 
-from dscheck.report.serialization.forms import FORMS, Form
-from dscheck.report.serialization.records import entries_of
+from dscheck.report.serialization.records import entries_of, form_of
 from dscheck.results.sweep import SweepReport
 from dscheck.results.verdict import Report
 from dscheck.run_results.runs import RunReport
@@ -65,7 +64,7 @@ def schema_of_record(kind: Any, definitions: dict[str, Any]) -> dict[str, Any]:
     descriptions = dict(re.findall(r"^    (\w+): (.*(?:\n     .*)*)", attributes, re.MULTILINE))
     required, properties = [], {}
     for entry in entries_of(kind):
-        if entry.name == FORMS.get(kind, Form()).inlined:
+        if entry.name == form_of(kind).inlined:
             inside = schema_of_record(entry.kind, definitions)
             required += inside["required"]
             properties |= inside["properties"]

@@ -3,7 +3,6 @@
 import re
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import partial
 from math import inf
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -19,9 +18,9 @@ from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import describe_output, open_output, write_output
 from dscheck.cli.output_options import format_options
 from dscheck.cli.progress import progress_display
-from dscheck.report.text.as_text import report_as_text, summary_line
 from dscheck.report.text.columns import printable
 from dscheck.report.text.status import TextOptions
+from dscheck.report.text.style import Style, plain
 from dscheck.results.verdict import EXIT_UNKNOWN, Report
 
 if TYPE_CHECKING:
@@ -186,8 +185,6 @@ def limits_from(flags: dict[str, Any]) -> Limits:
 def run_and_report(
     run_checks: Callable[[Observer], Any],
     flags: Mapping[str, Any],
-    as_text: Callable[..., str] = report_as_text,
-    summary: Callable[..., str] = summary_line,
     *,
     inputs: Iterable[str | Path | None] = (),
 ) -> int:
@@ -196,8 +193,6 @@ def run_and_report(
     Args:
         run_checks: produces the report, and sends progress to the observer that it is given.
         flags: option values by parameter name. `verbose` and `details` select the level of `TextOptions`.
-        as_text: renders the report as text.
-        summary: renders the one-line summary that is printed when the report goes to a file.
         inputs: the files named on the command line. Neither they nor those in the report are replaced by it.
     """
     form = flags["form"]
@@ -211,10 +206,9 @@ def run_and_report(
         options = TextOptions(
             full_runs=flags["verbose"], details=flags.get("details", False), quiet=quiet, arguments=tuple(sys.argv[1:])
         )
-        render_text = partial(as_text, report, options)
         code: int = report.exit_code()
         if form == "text" and output is None:
-            text: str | None = render_text(style=style_for(sys.stdout))
+            text: str | None = _as_text(report, options, style_for(sys.stdout))
         else:
             from dscheck.cli.report_formats import (
                 DrawingStopped,
@@ -227,18 +221,39 @@ def run_and_report(
             print_omitted_caveats(report, form)
             limits = Limits(timeout=flags.get("timeout"), max_memory=flags.get("max_memory"))
             try:
-                text = render_text() if form == "text" else render_if_possible(report, form, limits)
+                text = _as_text(report, options, plain) if form == "text" else render_if_possible(report, form, limits)
             except DrawingStopped as error:
                 print_error(str(error), help=error.help)
                 text, code = None, code or EXIT_UNKNOWN
         write_output(text, target, document=form != "text")
     if target is not None and not quiet:
-        write_stderr(f"{summary(report, style=style_for(sys.stderr))}; {describe_output(text, output)}")
+        write_stderr(f"{_summary(report, style_for(sys.stderr))}; {describe_output(text, output)}")
     if flags["opens"] and text is not None:
         from dscheck.cli.browser import open_file
 
         open_file(output)
     return code
+
+
+def _as_text(report: "Report | TraceReport", options: TextOptions, style: Style) -> str:
+    if isinstance(report, Report):
+        from dscheck.report.text.as_text import report_as_text
+
+        return report_as_text(report, options, style=style)
+    from dscheck.report.text.traces_as_text import traces_as_text
+
+    return traces_as_text(report, options, style=style)
+
+
+def _summary(report: "Report | TraceReport", style: Style) -> str:
+    """Return the line that is printed when the report goes to a file."""
+    if isinstance(report, Report):
+        from dscheck.report.text.as_text import summary_line
+
+        return summary_line(report, style=style)
+    from dscheck.report.text.traces_as_text import summary_of_traces
+
+    return summary_of_traces(report, style=style)
 
 
 def _files_in(report: "Report | TraceReport") -> list[str]:

@@ -25,7 +25,6 @@ from dscheck.cli.trace_options import (
     reading_from,
     reject_specs,
 )
-from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.checks import NAMES, could_precede
 from dscheck.traces.events.durations import Duration, has_unit, in_unit
 from dscheck.traces.histories.models.catalogue import MODELS
@@ -245,8 +244,6 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
     return run_and_report(
         lambda observer: verify_traces(traces, options, observer=observer),
         flags,
-        traces_as_text,
-        summary_of_traces,
         inputs=(
             *traces,
             options.spec,

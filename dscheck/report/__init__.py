@@ -19,7 +19,7 @@ A change must keep these invariants:
 - A renderer does not decide a verdict, and branches on fields rather than on the wording of a message. Where a string
   carries such a field, `results.marked_text` defines it, and `serialization.migration` restores it in a saved report.
 - JSON keys may be added, but are never removed. They derive from the names of fields, so a renamed field needs its old
-  key in `serialization.forms`. A new field needs a default, so that older reports still open.
+  key in its form, in `serialization`. A new field needs a default, so that older reports still open.
 - Text from specs and logs stays text. It passes through `text.columns.printable` for a terminal, and is escaped in
   every other format.
 - `formats` imports a renderer only when it is used, to keep start-up fast.

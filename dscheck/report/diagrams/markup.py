@@ -7,7 +7,7 @@ from html import escape
 from dscheck.report.text.columns import printable
 
 # Characters that XML 1.0 forbids, even as character references.
-_FORBIDDEN_CHARACTER = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+_FORBIDDEN_CHARACTER = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 _LINE_END = re.compile(r"\r\n|[\n\r]")
 
 

@@ -7,8 +7,9 @@ the report is printed. When a message is reworded, keep its old form here and ad
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.marked_text import (
     Basis,
@@ -21,11 +22,13 @@ from dscheck.results.marked_text import (
     UnfairStatus,
 )
 from dscheck.results.verdict import EXHAUSTIVE, PROVED_FROM_HISTORIES, REFUTED_FROM_HISTORIES, Caution
-from dscheck.traces.finding import Witness
 
-_OPERATION = re.compile(r"\S+ (?:(.+) \(invoked at line \d+\)|(.+ \(never returned\)))", re.DOTALL)
-_TIMELINE_ROW = re.compile(r"^ +(\+[^·\n]+) · (.+)", re.MULTILINE)
-_DATED_TRUTH = re.compile(r"(?:true|false) \w")
+if TYPE_CHECKING:
+    from dscheck.traces.finding import Witness
+
+_OPERATION = lazy_pattern(r"\S+ (?:(.+) \(invoked at line \d+\)|(.+ \(never returned\)))", re.DOTALL)
+_TIMELINE_ROW = lazy_pattern(r"^ +(\+[^·\n]+) · (.+)", re.MULTILINE)
+_DATED_TRUTH = lazy_pattern(r"(?:true|false) \w")
 
 
 def marked_texts_of_check(values: Mapping[str, Any]) -> dict[str, Any]:
@@ -75,10 +78,10 @@ def was_preempted(note: str) -> bool:
     return note.startswith("the search stopped at ")
 
 
-def with_operations(witnesses: Iterable[Witness]) -> tuple[Witness, ...]:
+def with_operations(witnesses: Iterable["Witness"]) -> tuple["Witness", ...]:
     """Fill in a missing `operation` from a text such as `3 write 2 (invoked at line 7)`."""
 
-    def completed(witness: Witness) -> Witness:
+    def completed(witness: "Witness") -> "Witness":
         if witness.operation or (match := _OPERATION.fullmatch(witness.text)) is None:
             return witness
         return replace(witness, operation=match[1] or match[2])
@@ -86,12 +89,12 @@ def with_operations(witnesses: Iterable[Witness]) -> tuple[Witness, ...]:
     return tuple(map(completed, witnesses))
 
 
-def with_offsets(witnesses: Iterable[Witness], reason: str) -> tuple[Witness, ...]:
+def with_offsets(witnesses: Iterable["Witness"], reason: str) -> tuple["Witness", ...]:
     """Fill in a missing `offset` and `position` from lines of the reason such as `+5 ms · n1 acquires L (a.log:3)`."""
     rows = _TIMELINE_ROW.findall(reason)
     timeline = {event: (offset, position) for position, (offset, event) in enumerate(rows, start=1)}
 
-    def completed(witness: Witness) -> Witness:
+    def completed(witness: "Witness") -> "Witness":
         if witness.offset or (row := timeline.get(f"{witness.text} ({witness.place})")) is None:
             return witness
         offset, position = row

@@ -1,17 +1,25 @@
-"""Generic conversion between records and JSON, driven by field types and the overrides in `FORMS`."""
+"""Generic conversion between records and JSON, driven by field types and the overrides in their forms."""
 
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import MISSING, fields, is_dataclass
 from enum import EnumType
 from functools import cache
+from importlib import import_module
 from types import UnionType
 from typing import Annotated, Any, Literal, get_args, get_origin, get_type_hints
 
 from dscheck.base.record import record
-from dscheck.report.serialization.forms import FORMS, Form, MalformedReport
+from dscheck.report.serialization.forms import Form, MalformedReport
 
 _PLAIN = Form()
+# The module with the forms of the records that are defined in or below each of these. `forms` has the others.
+_FORM_MODULES = {
+    "dscheck.results.sweep": "sweep_forms",
+    "dscheck.run_results": "run_forms",
+    "dscheck.traces": "trace_forms",
+    "dscheck.report.serialization.trace_forms": "trace_forms",
+}
 _JSON = {
     str: ((str,), "a string"),
     int: ((int,), "an integer"),
@@ -41,9 +49,17 @@ class Entry:
 
 
 @cache
+def form_of(kind: Any) -> Form:
+    """Return the form of a record type."""
+    module = next((module for home, module in _FORM_MODULES.items() if kind.__module__.startswith(home)), "forms")
+    forms: Mapping[type, Form] = import_module(f"dscheck.report.serialization.{module}").FORMS
+    return forms.get(kind, _PLAIN)
+
+
+@cache
 def entries_of(kind: Any) -> tuple[Entry, ...]:
     """Return the JSON keys of a record type in output order, starting with those that have no field."""
-    form = FORMS.get(kind, _PLAIN)
+    form = form_of(kind)
     absent = form.absent.split()
     hidden = form.hidden.split()
     defaults = {field.name: _default(field) for field in fields(kind)}
@@ -79,7 +95,7 @@ def to_json(value: Any, context: Any = None) -> Any:
     if not is_dataclass(value):
         return str(value)
     kind: Any = type(value)
-    form = FORMS.get(kind, _PLAIN)
+    form = form_of(kind)
     overrides = form.write(value, context)
     child_context = value if form.surrounds else context
     data: dict[str, Any] = {}
@@ -131,7 +147,7 @@ def from_json(value: Any, kind: Any, path: str = "", context: Any = None) -> Any
 
 
 def _read_record(data: Mapping[str, Any], kind: Any, path: str, context: Any) -> Any:
-    form = FORMS.get(kind, _PLAIN)
+    form = form_of(kind)
     values: dict[str, Any] = {}
     child_context = values if form.surrounds else context
     for entry in entries_of(kind):

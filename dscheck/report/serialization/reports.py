@@ -1,32 +1,37 @@
 """Saving and loading JSON reports. Their schemas are `docs/*-report.schema.json`."""
 
 import json
+from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import UserError
 from dscheck.report.serialization.forms import MalformedReport
 from dscheck.report.serialization.records import from_json, to_json
-from dscheck.results.sweep import SweepReport
 from dscheck.results.verdict import Report
-from dscheck.run_results.runs import RunReport
-from dscheck.run_results.survival import SurvivalReport
-from dscheck.traces.verdict import TraceReport
+
+if TYPE_CHECKING:
+    from dscheck.results.sweep import SweepReport
+    from dscheck.run_results.runs import RunReport
+    from dscheck.run_results.survival import SurvivalReport
+    from dscheck.traces.verdict import TraceReport
 
 
 class SavedError(UserError):
     """A saved report cannot be read."""
 
 
-def report_as_json(report: Report | TraceReport | SweepReport | RunReport | SurvivalReport) -> str:
+def report_as_json(report: "Report | TraceReport | SweepReport | RunReport | SurvivalReport") -> str:
     """Serialize a report as indented ASCII JSON with a final newline. Times are rounded to microseconds."""
     return json.dumps(to_json(report), indent=2) + "\n"
 
 
-def report_from_json(text: str, name: str) -> Report | TraceReport:
+def report_from_json(text: str, name: str) -> "Report | TraceReport":
     """Parse a JSON report. `name` identifies the file in error messages.
 
     Raises:
         SavedError: the text is not JSON, is not a dscheck report, has another format version, or is malformed.
     """
+    from dscheck.traces.verdict import TraceReport
+
     try:
         data = json.loads(text)
     except (ValueError, RecursionError) as error:

@@ -1,0 +1,19 @@
+"""The JSON forms of the results of `dscheck run`."""
+
+from collections.abc import Mapping
+from typing import Annotated
+
+from dscheck.report.serialization.forms import FORMAT, Form
+from dscheck.run_results.runs import RunOutcome, RunReport, RunResult, RunVerdict
+from dscheck.run_results.survival import SurvivalReport
+
+FORMS: Mapping[type, Form] = {
+    RunReport: Form(
+        keys={"version": "dscheck"},
+        kinds={**FORMAT, "outcome": Annotated[RunOutcome, "The outcome of the command."]},
+        write=lambda report, _: {"format": 1, "outcome": report.outcome},
+    ),
+    SurvivalReport: Form(keys={"version": "dscheck"}, kinds=FORMAT, write=lambda _, __: {"format": 1}),
+    RunResult: Form(inlined="verdict"),
+    RunVerdict: Form(absent="verification", hidden="problem_kind"),
+}

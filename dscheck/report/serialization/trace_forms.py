@@ -1,0 +1,90 @@
+"""The JSON forms of the results of `dscheck verify`."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Annotated, Any, Literal, get_args
+
+from dscheck.base.record import record
+from dscheck.report.serialization.forms import FORMAT, Form, check_indices
+from dscheck.report.serialization.migration import with_offsets, with_operations
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, Witness
+from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
+
+_VERDICT = Literal["accepted", "rejected", "unknown"]
+
+
+@record
+class Judged:
+    """The result of one check on one trace.
+
+    Attributes:
+        trace: the 0-based index of the trace in `traces`.
+    """
+
+    trace: int
+    finding: TraceFinding
+
+
+def _read_finding(values: Mapping[str, Any], _: object) -> dict[str, Any]:
+    return {key: with_offsets(with_operations(values[key]), values["reason"]) for key in ("events", "core")}
+
+
+def _write_trace(trace: TraceResult, _: object) -> dict[str, Any]:
+    # A list differs from the default, so a trace whose assumptions are all routine keeps the key `assumed`.
+    return {"verdict": trace.outcome, "assumed": list(trace.assumed) if trace.routine_notes else trace.assumed}
+
+
+def _write_traces(report: TraceReport, _: object) -> dict[str, Any]:
+    outcomes = [trace.outcome for trace in report.traces]
+    return {
+        "format": 1,
+        "verdict": report.outcome,
+        "checks": tuple(
+            Judged(number, finding) for number, trace in enumerate(report.traces) for finding in trace.findings
+        ),
+        "counts": {"traces": len(outcomes), "events": sum(trace.events for trace in report.traces)}
+        | {verdict: outcomes.count(TraceOutcome(verdict)) for verdict in get_args(_VERDICT)},
+    }
+
+
+def _read_traces(values: Mapping[str, Any], _: object) -> dict[str, Any]:
+    findings: list[list[TraceFinding]] = [[] for _ in values["traces"]]
+    for item in values["checks"]:
+        check_indices(len(findings), item.trace)
+        findings[item.trace].append(item.finding)
+    traces = zip(values["traces"], findings, strict=True)
+    return {"traces": tuple(replace(trace, findings=tuple(trace_findings)) for trace, trace_findings in traces)}
+
+
+FORMS: Mapping[type, Form] = {
+    TraceReport: Form(
+        absent="errors interrupted apart skipped skipped_parts",
+        hidden="text",
+        keys={"version": "dscheck"},
+        kinds={
+            **FORMAT,
+            "verdict": Annotated[_VERDICT, "The worst verdict of all traces. An unreadable file counts as unknown."],
+            "checks": tuple[Judged, ...],
+            "counts": Annotated[Mapping[str, int], "The numbers of `traces`, of `events`, and of traces per verdict."],
+        },
+        write=_write_traces,
+        read=_read_traces,
+    ),
+    TraceResult: Form(
+        absent="asked files skipped advice reading lines assumed routine_notes suggestion command is_recognized",
+        hidden="findings",
+        kinds={"verdict": _VERDICT},
+        write=_write_trace,
+        read=lambda _, __: {"findings": ()},
+    ),
+    Judged: Form(inlined="finding"),
+    TraceFinding: Form(
+        absent="diagram evidence timelines unconditional cause place remedy assumptions warnings statement why",
+        hidden="excerpt _working",
+        keys={"check": "name"},
+        read=_read_finding,
+    ),
+    Omission: Form(absent="cause place"),
+    Witness: Form(inlined="place", absent="quote operation offset position", hidden="node"),
+    Unreadable: Form(absent="is_fault column command"),
+}
