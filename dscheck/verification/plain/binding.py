@@ -14,9 +14,9 @@ from dscheck.traces.logs.meaning.vocabulary import KEYS, Meaning
 from dscheck.traces.logs.plain.recognition import Recognition, recognize
 from dscheck.traces.logs.plain.records import SAMPLE, Record, container_of, records_at, records_of
 from dscheck.traces.logs.plain.survey import Stated
-from dscheck.traces.logs.readers import EXPORTS
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.files.sources import open_source
+from dscheck.traces.logs.syntax.read_options import EXPORTS
 from dscheck.traces.options import VerifyOptions
 from dscheck.verification.plain.suggestions import Suggestion
 from dscheck.verification.runner.limits import VerificationLimits

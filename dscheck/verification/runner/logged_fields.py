@@ -18,11 +18,11 @@ from dscheck.traces.logs.meaning.detection.writers import GIVEN, nodes_of
 from dscheck.traces.logs.meaning.entries import all_lines
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.logs.readers import choose
-from dscheck.traces.logs.readers.log_formats import LOG_FORMATS, entry_reader
+from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.files.input_files import has_several_logs
 from dscheck.traces.logs.syntax.files.sources import open_source
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.templates.needs import OTHER_LINE
 from dscheck.traces.logs.templates.printed_lines import PrintedLines

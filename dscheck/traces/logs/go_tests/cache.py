@@ -12,10 +12,10 @@ from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.suites import Replays
-from dscheck.traces.logs.readers import EXPORTS, choose, exported_lines
+from dscheck.traces.logs.readers import choose, exported_lines
 from dscheck.traces.logs.syntax.files.sources import FILE_WATCHER, LineBlock, open_source
 from dscheck.traces.logs.syntax.json_text import starts_array_of_objects
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import EXPORTS, ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
 REPLAYED = Doubt(

@@ -12,14 +12,14 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.entries import KEY
 from dscheck.traces.logs.meaning.inner_lines import parsed_message, with_fields_of_message
 from dscheck.traces.logs.meaning.vocabulary import MESSAGE_IDS, MESSAGE_OBJECTS, NESTED_OBJECTS, plain_name
-from dscheck.traces.logs.readers import EXPORTS, choose, csv_table
+from dscheck.traces.logs.readers import choose, csv_table
 from dscheck.traces.logs.readers.json_lines import HEADER_LINE
 from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.syntax.fields import typed
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source, open_source
 from dscheck.traces.logs.syntax.json_documents import is_document
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import EXPORTS, ReadOptions
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, TEXT, LogRecord, parse_line
 from dscheck.traces.logs.syntax.service_logs.run_logs import is_run_log

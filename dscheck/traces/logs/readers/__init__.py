@@ -4,7 +4,7 @@ This module has the registry of the readers, and detects the format. A reader is
 """
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
@@ -27,7 +27,7 @@ from dscheck.traces.logs.readers.exports.documents import BATCH
 from dscheck.traces.logs.readers.unused_settings import with_unused_settings
 from dscheck.traces.logs.syntax.files.sources import CAPTURED_LOG, Source, open_source
 from dscheck.traces.logs.syntax.json_text import starts_array_of_objects
-from dscheck.traces.logs.syntax.read_options import NO_OPTIONS, ReadOptions
+from dscheck.traces.logs.syntax.read_options import EXPORTS, LOG_FORMATS, NO_OPTIONS, ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import with_doubts_of_source
 
 if TYPE_CHECKING:
@@ -63,14 +63,12 @@ class Reader:
 
     def read(self, source: Source, options: ReadOptions, why: str) -> Iterable[Trace]:
         """Return the executions in a source. `why` is the reason for choosing the format."""
-        if self.name not in EXPORTS:
-            traces: Iterable[Trace] = _imported(f"{self.module}.read{self.suffix}")(source, options, why)
-            return traces
-        from dscheck.traces.logs.readers import service_log, text_log
-
-        messages = exported_lines(self.name, options)  # These form a service log or a text log.
-        has_pattern = options.pattern or mapping_of(options).pattern
-        return (text_log.read if has_pattern else service_log.read)(source, options, why, self.name, messages)
+        read: Callable[..., Iterable[Trace]]
+        if self.name in EXPORTS:  # Their messages form a service log or a text log.
+            read = _imported("text_log.read" if options.pattern or mapping_of(options).pattern else "service_log.read")
+            return read(source, options, why, self.name, exported_lines(self.name, options))
+        read = _imported(f"{self.module}.read{self.suffix}")
+        return read(source, options, why, self.name, None) if self.name in LOG_FORMATS else read(source, options, why)
 
 
 # Detection tries the readers in this order.
@@ -88,13 +86,12 @@ READERS: tuple[Reader, ...] = (
     Reader("shiviz", "shiviz"),
     Reader("csv", "csv_table"),
     Reader("log", "service_log", is_detected=False),
-    Reader("ndjson", "service_log", "_json", is_detected=False),
-    Reader("json", "service_log", "_document", is_detected=False),
+    Reader("ndjson", "service_log", is_detected=False),
+    Reader("json", "service_log", is_detected=False),
     Reader("text", "text_log", is_detected=False),
 )
-EXPORTS = ("journald", "cloudwatch", "export")
 SPANS = ("otlp", "jaeger")
-_MAPPED = frozenset({*EXPORTS, "shiviz", "csv", "log", "ndjson", "json", "text"})  # These apply a whole mapping file.
+_MAPPED = frozenset({*LOG_FORMATS, "shiviz", "csv"})  # These apply a whole mapping file.
 _CONTROL = re.compile(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
 _MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')  # a pretty-printed object, `[[` or `[]`

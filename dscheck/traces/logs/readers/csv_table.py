@@ -19,11 +19,14 @@ from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.logs.meaning.detection.log_fields import is_role
+from dscheck.traces.logs.meaning.mapping.expressions import TIME_FIELDS
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.log_pattern import SYNONYMS, text_fields
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.rules import OBJECT_FIELDS
 from dscheck.traces.logs.meaning.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.logs.meaning.vocabulary import ALIASES, EVENT_COLUMNS, OPERATION_COLUMNS, plain_name, rank_of_key
+from dscheck.traces.logs.readers.mapped.context import FileContext
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.files.input_files import uncompressed_name
@@ -50,8 +53,6 @@ _BASIC_DAY = lazy_pattern(r"20\d\d[01]\d[0-3]\d\Z")  # 20250314, the basic forma
 _MONTH = rf"(?i:{'|'.join(MONTH_NAMES)})[a-z]*"
 _NAMED_DAY = lazy_pattern(rf"(?:\d\d?[ -]{_MONTH}|{_MONTH} \d\d?),?[ -]\d\d")  # 14-Mar-25 or March 14, 2025
 _PREFIXES = {"nano": "n", "micro": "u", "µ": "u", "μ": "u", "milli": "m"}  # with the micro sign, and the Greek letter
-_PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
-_TIMES = ("ts", "call", "return")
 _ENDING = lazy_pattern(r"(?<=[a-z])_?(time(stamp)?|ts|at|id|name)\Z")  # as in `start_time` and `client_id`
 
 
@@ -187,7 +188,7 @@ def _field(name: str) -> str:
     outer, dot, inner = name.partition(".")
     plain = _plain(outer)
     if dot:
-        return f"{plain}.{inner}" if plain in _PARTS else name
+        return f"{plain}.{inner}" if plain in OBJECT_FIELDS else name
     return plain if plain in FIELDS or plain == "result" else name
 
 
@@ -208,7 +209,7 @@ def _translated(names: Sequence[str], words: Mapping[str, tuple[str, ...]]) -> t
         for at, (name, stem) in free.items():
             if stem in known:
                 has_ending = name != stem
-                has_wrong_ending = has_ending and name.endswith(("id", "name")) == (field in _TIMES)
+                has_wrong_ending = has_ending and name.endswith(("id", "name")) == (field in TIME_FIELDS)
                 matches.append((has_wrong_ending, known.index(stem), has_ending, at))
         if matches:
             *_, at = min(matches)
@@ -269,7 +270,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
     point = "." if table.separator == "," else None
     columns = list(zip(table.names, table.fields, strict=True))
-    reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
+    reader = MappedReader(FileContext(source.name, options, columns=columns), table.native_record, point)
     _skip_title(source, table, reader.skipped)
     select = None
     if not mapping.is_partial and not borrows_unit:  # Only the rules then read the cells.

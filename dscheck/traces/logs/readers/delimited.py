@@ -14,13 +14,12 @@ from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.readers.log_splitting import Part, split_lines
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.json_text import object_or_none, starts_array_of_objects
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import EXPORTS, ReadOptions
 
 Read = Callable[[Source, ReadOptions], Sequence[Trace]]
 
 _ONLY_EVENTS = ("native", "text")  # These formats cannot skip the line of the delimiter.
 _OF_LINES = ("log", "ndjson", *_ONLY_EVENTS)
-_MAY_BE_JSON_LINES = ("journald", "cloudwatch", "export")
 _BLOCK_BYTES = 1 << 19
 _MAX_PADDING = 100  # lines
 _NO_MATCH = "--delimiter has no effect, since no line matches it."
@@ -98,7 +97,7 @@ def delimiter_of(options: ReadOptions) -> str:
 
 def can_split(source: Source, form: str) -> bool:
     """Return whether a source in this format has one record per line."""
-    if form in _MAY_BE_JSON_LINES:
+    if form in EXPORTS:
         return object_or_none(source.head.partition("\n")[0]) is not None
     return form in _OF_LINES and not starts_array_of_objects(source.head)
 

@@ -13,12 +13,12 @@ from itertools import chain, islice
 
 from dscheck.traces.errors import PipeNotKept, TraceError
 from dscheck.traces.logs.meaning.entries import Line, LogEntry, all_lines
-from dscheck.traces.logs.readers import EXPORTS, choose
+from dscheck.traces.logs.readers import choose
 from dscheck.traces.logs.readers.exports.documents import BATCH
-from dscheck.traces.logs.readers.log_formats import LOG_FORMATS, entry_reader
+from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Rewritten, Source, open_source, original_of, source_of
 from dscheck.traces.logs.syntax.json_text import object_or_none, starts_array_of_objects
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import EXPORTS, LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
 _MAX_DOCUMENT_BYTES = 2 << 20

@@ -389,14 +389,9 @@ def header_in(record: dict[str, Any], place: Place, unit: str | None = None) -> 
     return _header(record, place, unit or "ns")
 
 
-def states_requirements(record: Mapping[str, Any]) -> bool:
-    """Return whether a record has a header field without which a violation could be missed."""
-    return not REQUIREMENTS.isdisjoint(record)
-
-
 def watch_for_header(record: dict[str, Any], number: int, skipped: SkippedLines) -> None:
     """Report a record that was meant as a header but lacks a valid `format`, so that its settings would be lost."""
-    if "node" in record or not states_requirements(record):
+    if "node" in record or REQUIREMENTS.isdisjoint(record):
         return
     only_header_keys = all(key.lower() in OF_HEADER or key in HEADER_FIELDS for key in record)
     if only_header_keys or (str(record.get("spec")).endswith(".dsc") and not message_text(record)):

@@ -3,16 +3,14 @@
 from typing import TYPE_CHECKING
 
 from dscheck.traces.logs.meaning.entries import EntryReader
-from dscheck.traces.logs.readers import EXPORTS, exported_lines
+from dscheck.traces.logs.readers import exported_lines
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.json_documents import document_lines
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import EXPORTS, ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
 if TYPE_CHECKING:
     from dscheck.traces.logs.readers.exports.collectors import RecordSelection
-
-LOG_FORMATS = ("log", "ndjson", "json", "text", *EXPORTS)
 
 
 def entry_reader(

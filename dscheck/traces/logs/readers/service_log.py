@@ -9,7 +9,7 @@ from typing import Any
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.events.header_fields import FORMAT_FAMILY
+from dscheck.traces.events.header_fields import FORMAT_FAMILY, REQUIREMENTS
 from dscheck.traces.events.tagged_values import decoded_if_valid, may_have_tags
 from dscheck.traces.logs.go_tests.json_records import OUTPUT
 from dscheck.traces.logs.go_tests.output import RECORD_TIME
@@ -39,7 +39,8 @@ from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.prefilter import Prefilter
 from dscheck.traces.logs.meaning.relevance import Relevance, relevance_under
 from dscheck.traces.logs.readers.exports.journald import IS_OMITTED, OMITTED
-from dscheck.traces.logs.readers.json_lines import decoded, states_requirements, watch_for_header
+from dscheck.traces.logs.readers.json_lines import decoded, watch_for_header
+from dscheck.traces.logs.readers.mapped.context import FileContext
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.json_documents import document_lines
@@ -68,10 +69,6 @@ from dscheck.traces.logs.syntax.signals import (
     may_report_loss,
     resembles_event,
 )
-
-NAME = "log"
-JSON = "ndjson"
-DOCUMENT = "json"
 
 # The end of a line that was cut inside an object (`{"ro`), after a key (`term=`), inside `term` (`role=leader te`), or
 # inside a value that matters (`hold=tr`, `role=lead`).
@@ -103,24 +100,12 @@ def has_logger_records(head: str) -> bool:
     return any(map(is_from_logger, records)) or has_only_times_renamed(records)
 
 
-def read(
-    source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader | None = None
-) -> tuple[Trace, ...]:
-    """Read the single execution in a service log."""
-    events = MappedReader(source.name, options, native_record, is_service_log=True, point=".")
-    entries = EntryReader(source, lines, options, events.skipped)
+def read(source: Source, options: ReadOptions, why: str, format_name: str, lines: LineReader | None) -> tuple[Trace]:
+    """Read the single execution in a service log. `lines` yields the messages of an export."""
+    events = MappedReader(FileContext(source.name, options, is_service_log=True), native_record, point=".")
+    entries = EntryReader(source, document_lines if format_name == "json" else lines, options, events.skipped)
     entries.decodes_go = OUTPUT not in events.mapping.source_keys
     return (events.trace(_GuardedRecords(source, entries, events), format_name, why),)
-
-
-def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
-    """Read a log of JSON records."""
-    return read(source, options, why, JSON)
-
-
-def read_document(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
-    """Read the records in the lists of a JSON document."""
-    return read(source, options, why, DOCUMENT, document_lines)
 
 
 class _MappedMembers:
@@ -367,7 +352,7 @@ class _GuardedRecords:
             remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
             raise TraceError(place, "the header of a native trace appears inside another log", remedy)
         is_replaced_by_mapping = mapping.names_a_spec if "spec" in record else mapping.header_rules
-        if states_requirements(record) and not is_replaced_by_mapping:
+        if not (REQUIREMENTS.isdisjoint(record) or is_replaced_by_mapping):
             problem = "is a native header, whose settings only `header.` rules of a mapping can give"
             self._skipped.doubt(entry.line, problem, Cause.SETUP)
 

@@ -5,7 +5,6 @@ are collected. The copy is then read once for each known system, and once for al
 """
 
 import re
-from abc import ABC, abstractmethod
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
@@ -18,7 +17,7 @@ from dscheck.traces.logs.meaning.detection.system_logs import covers, recognized
 from dscheck.traces.logs.meaning.mapping.mapping_parser import with_mapped_settings
 from dscheck.traces.logs.meaning.node_logs import CONTAINER_NAME, NameSearch
 from dscheck.traces.logs.readers.exports.collectors import Export
-from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
+from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, split_prefix
 from dscheck.traces.logs.syntax.service_names import service_of
@@ -44,11 +43,11 @@ def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: 
     """
     with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
         stack = _ExportedStack(source, spool, options) if is_export else _PrefixedStack(source, spool)
-        systems = stack.systems()
+        systems = _systems(stack)
         if not systems:
             return read(stack.whole(), options)
         known = {container for containers in systems.values() for container in containers}
-        if len(systems) == 1 and stack.has_only(known):
+        if len(systems) == 1 and len(known) == len(stack.heads):
             return read(stack.whole(), options.with_part(system=next(iter(systems))))
         application = None
         try:
@@ -73,55 +72,61 @@ def _has_checked_events(trace: Trace, options: ReadOptions) -> bool:
     return any(one.role or one.holds is not None or one.kind != "internal" or one.vector for one in trace.events)
 
 
-class _Stack(ABC):
-    """The lines of a log, which can be read repeatedly."""
+def _systems(stack: "_PrefixedStack | _ExportedStack") -> dict[str, list[str]]:
+    """Return the containers of each known system whose named mapping covers all events in their first lines."""
+    services = defaultdict(list)
+    for container, head in stack.heads.items():
+        name = container if isinstance(stack, _ExportedStack) else split_prefix(head)[0].get(CONTAINER)
+        if name:
+            services[service_of(name)].append(container)
+    systems: dict[str, list[str]] = defaultdict(list)
+    for replicas in services.values():
+        head = "".join(stack.heads[container] for container in replicas)
+        names = recognized_mappings(head)
+        if len(names) == 1 and covers(names[0], head):
+            systems[names[0]] += replicas
+    return systems
+
+
+class _PrefixedStack:
+    """The output of Compose or kubectl, which can be read repeatedly. A container is identified by its prefix.
+
+    Attributes:
+        heads: the first lines of each container.
+    """
 
     def __init__(self, source: Source, spool: IO[bytes]) -> None:
         self._source = source
         self._spool = spool
         self._block_sizes: list[int] = []
-        self._heads = self._collect_heads()
-
-    @abstractmethod
-    def _collect_heads(self) -> dict[str, str]:
-        """Set the log aside, and return the first lines of each container."""
-
-    @abstractmethod
-    def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
-        """Return the lines of some containers."""
-
-    @abstractmethod
-    def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
-        """Return all lines except those of these containers. Lines without a container are included."""
-
-    def systems(self) -> dict[str, list[str]]:
-        """Return the containers of each known system whose named mapping covers all events in their first lines."""
-        services = defaultdict(list)
-        for container in self._heads:
-            if name := self._name_of(container):
-                services[service_of(name)].append(container)
-        systems: dict[str, list[str]] = defaultdict(list)
-        for replicas in services.values():
-            head = "".join(self._heads[container] for container in replicas)
-            names = recognized_mappings(head)
-            if len(names) == 1 and covers(names[0], head):
-                systems[names[0]] += replicas
-        return systems
+        heads: defaultdict[bytes, bytearray] = defaultdict(bytearray)
+        search = NameSearch(*CONTAINER_NAME)
+        for block in source.line_blocks(errors="backslashreplace"):
+            self._block_sizes.append(spool.write(block.data[:-1] if source.unterminated_line else block.data))
+            for _, prefix, line in search.lines(block.data):
+                heads[prefix] += line + b"\n"
+                if len(heads[prefix]) >= _HEAD_BYTES:
+                    search.finish(prefix)
+        self.heads = {prefix.decode(): head.decode() for prefix, head in heads.items()}
 
     def whole(self) -> Source:
         """Return all lines."""
         return self._as_source(self._blocks(), self._source.head)
 
-    def has_only(self, containers: Collection[str]) -> bool:
-        """Return whether there is no other container."""
-        return len(containers) == len(self._heads)
+    def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        """Return the lines of some containers."""
+        return self._blanked(f"(?!{'|'.join(map(re.escape, containers))})", containers), options
 
-    def _name_of(self, container: str) -> str | None:
-        return container
+    def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        """Return all lines except those of these containers. Lines without a container are included."""
+        others = [prefix for prefix in self.heads if prefix not in containers]
+        return self._blanked(f"(?:{'|'.join(map(re.escape, containers))})", others), options
 
-    def _set_aside(self, block: LineBlock) -> None:
-        data = block.data[:-1] if self._source.unterminated_line else block.data
-        self._block_sizes.append(self._spool.write(data))
+    def _blanked(self, start: str, kept: Collection[str]) -> Source:
+        """Return the log with the lines that match `start` made blank, which preserves the line numbers."""
+        dropped = re.compile(f"\n{start}.+".encode())
+        blocks = (dropped.sub(b"\n", b"\n" + block)[1:] for block in self._blocks())
+        return self._as_source(blocks, "".join(self.heads[prefix] for prefix in kept))
 
     def _blocks(self) -> Iterator[bytes]:
         self._spool.seek(0)
@@ -134,52 +139,18 @@ class _Stack(ABC):
         return source
 
 
-class _PrefixedStack(_Stack):
-    """The output of Compose or kubectl. A container is identified by the prefix of its lines."""
-
-    def _collect_heads(self) -> dict[str, str]:
-        heads: defaultdict[bytes, bytearray] = defaultdict(bytearray)
-        search = NameSearch(*CONTAINER_NAME)
-        for block in self._source.line_blocks(errors="backslashreplace"):
-            self._set_aside(block)
-            for _, prefix, line in search.lines(block.data):
-                heads[prefix] += line + b"\n"
-                if len(heads[prefix]) >= _HEAD_BYTES:
-                    search.finish(prefix)
-        return {prefix.decode(): head.decode() for prefix, head in heads.items()}
-
-    def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
-        return self._blanked(f"(?!{'|'.join(map(re.escape, containers))})", containers), options
-
-    def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
-        others = [prefix for prefix in self._heads if prefix not in containers]
-        return self._blanked(f"(?:{'|'.join(map(re.escape, containers))})", others), options
-
-    def _name_of(self, container: str) -> str | None:
-        return split_prefix(self._heads[container])[0].get(CONTAINER)
-
-    def _blanked(self, start: str, kept: Collection[str]) -> Source:
-        """Return the log with the lines that match `start` made blank, which preserves the line numbers."""
-        dropped = re.compile(f"\n{start}.+".encode())
-        blocks = (dropped.sub(b"\n", b"\n" + block)[1:] for block in self._blocks())
-        return self._as_source(blocks, "".join(self._heads[prefix] for prefix in kept))
-
-
-class _ExportedStack(_Stack):
+class _ExportedStack:
     """The export of a collector. One line may hold the records of several containers, so its reader selects them."""
 
     def __init__(self, source: Source, spool: IO[bytes], options: ReadOptions) -> None:
         self._export = Export(source, spool, options, keeps_labels=False)
-        super().__init__(source, spool)
-
-    def _collect_heads(self) -> dict[str, str]:
-        return self._export.heads_of_writers(_HEAD_BYTES)
+        self.heads = self._export.heads_of_writers(_HEAD_BYTES)
 
     def whole(self) -> Source:
         return self._export
 
     def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
-        return self.without(self._heads.keys() - containers, options)
+        return self.without(self.heads.keys() - containers, options)
 
     def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
         return self.whole(), options.with_part(omitted_writers=frozenset(containers))

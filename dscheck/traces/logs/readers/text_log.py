@@ -15,6 +15,7 @@ from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.prefilter import Prefilter
 from dscheck.traces.logs.meaning.relevance import relevance_of_matches
 from dscheck.traces.logs.readers.exports.journald import IS_OMITTED, OMITTED
+from dscheck.traces.logs.readers.mapped.context import FileContext
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -40,14 +41,11 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import (
 )
 from dscheck.traces.logs.syntax.service_logs.syslog_headers import without_syslog_headers
 
-NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
 _SPECIFIC_FIELDS = ("role", "hold", "kind")
 
 
-def read(
-    source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader | None = None
-) -> tuple[Trace, ...]:
+def read(source: Source, options: ReadOptions, why: str, format_name: str, lines: LineReader | None) -> tuple[Trace]:
     """Read the single execution in a text log. By default, each group is the field of the same name."""
     mapping = mapping_of(options)
     pattern = options.pattern or mapping.pattern
@@ -58,7 +56,7 @@ def read(
             r"pass --pattern '(?<ts>\d+) (?<node>\w+) (?<action>.*)', or set `pattern` in a mapping file",
         )
     expression = compiled(pattern, Place(source.name if options.pattern else mapping.file, 0), ())
-    reader = MappedReader(source.name, options, text_fields, groups=expression.groupindex)
+    reader = MappedReader(FileContext(source.name, options, groups=expression.groupindex), text_fields)
     return (reader.trace(_records(source, lines, expression, reader), format_name, why),)
 
 

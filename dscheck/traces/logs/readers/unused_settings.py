@@ -18,13 +18,12 @@ from dscheck.traces.logs.meaning.mapping.whole_operations import FIELDS_OF_OPERA
 from dscheck.traces.logs.readers.delimited import can_split, delimiter_of
 from dscheck.traces.logs.readers.line_order import has_falling_times
 from dscheck.traces.logs.syntax.files.sources import Source
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import EXPORTS, LOG_FORMATS, ReadOptions
 
-_EXPORTS = ("journald", "cloudwatch", "export")
-_LOGS = ("log", "ndjson", "json", "text", "csv", *_EXPORTS)
+_LOGS = (*LOG_FORMATS, "csv")
 # The formats that use each setting. Settings that are not listed are not tied to a format.
 _USERS = {
-    "pattern": ("text", "shiviz", *_EXPORTS),
+    "pattern": ("text", "shiviz", *EXPORTS),
     "delimiter": ("shiviz",),
     "messages": _LOGS,
     "mentions": _LOGS,

@@ -19,11 +19,11 @@ from dscheck.traces.logs.meaning.word_classes import has_topic
 from dscheck.traces.logs.plain.records import container_of
 from dscheck.traces.logs.readers import choose
 from dscheck.traces.logs.readers.json_lines import HEADER_LINE
-from dscheck.traces.logs.readers.log_formats import LOG_FORMATS, entry_reader
+from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.readers.table_entries import entries_of
 from dscheck.traces.logs.syntax.fields import typed
 from dscheck.traces.logs.syntax.files.sources import LineBlock, open_source
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, HOST, LOGGER, TEXT, TIME
 from dscheck.traces.logs.syntax.service_logs.run_logs import is_run_log
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines

@@ -20,6 +20,9 @@ from dscheck.traces.logs.syntax.origins import ScopedName
 from dscheck.traces.logs.syntax.phrase_readings import PhraseReading
 from dscheck.traces.logs.syntax.times.timestamps import NO_DEFAULTS, TimeDefaults
 
+EXPORTS = ("journald", "cloudwatch", "export")  # the formats of log collectors
+LOG_FORMATS = ("log", "ndjson", "json", "text", *EXPORTS)  # those that consist of log lines
+
 
 @record
 class ReadNeeds:

@@ -13,10 +13,10 @@ from dscheck.language.rules.templates import HOLE
 from dscheck.traces.logs.meaning.detection.log_fields import LEVEL_KEYS, TEXT_KEYS, is_time_key
 from dscheck.traces.logs.meaning.entries import EntryReader, LogEntry, all_lines, entry_of_text
 from dscheck.traces.logs.readers import choose, read_source
-from dscheck.traces.logs.readers.log_formats import LOG_FORMATS, entry_reader
+from dscheck.traces.logs.readers.log_formats import entry_reader
 from dscheck.traces.logs.readers.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.logs.syntax.files.sources import open_source
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import WRAPPER
 from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT, TextRecord, syslog_header

@@ -29,13 +29,12 @@ from dscheck.traces.logs.readers import SPANS, choose, read_source
 from dscheck.traces.logs.readers.csv_table import states_time_unit
 from dscheck.traces.logs.readers.delimited import LogPart, read_parts
 from dscheck.traces.logs.readers.line_order import in_order_of_time
-from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
 from dscheck.traces.logs.readers.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.files.file_names import node_of_file, service_of_file
 from dscheck.traces.logs.syntax.files.input_files import group_rotations, has_several_logs
 from dscheck.traces.logs.syntax.files.sources import Source, can_read_again, open_source
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, split_prefix, syslog_header
 from dscheck.traces.logs.syntax.skipped_lines import with_doubts_of_source
 from dscheck.traces.logs.syntax.times.serial_dates import with_serial_date_doubt

@@ -24,7 +24,7 @@ from dscheck.traces.finding import (
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.logs.go_tests.cache import has_replay_time
-from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
+from dscheck.traces.logs.syntax.read_options import LOG_FORMATS
 from dscheck.traces.verdict import TraceResult
 from dscheck.traces.wording.event_descriptions import applying, natural_order, shortened
 from dscheck.traces.wording.time_formatting import format_time_in

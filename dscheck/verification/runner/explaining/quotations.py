@@ -18,8 +18,8 @@ from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.logs.meaning.entries import LogEntry
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.readers.excerpts import entries_at
-from dscheck.traces.logs.readers.log_formats import LOG_FORMATS
 from dscheck.traces.logs.syntax.fields import FIELDS
+from dscheck.traces.logs.syntax.read_options import LOG_FORMATS
 from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.evaluating.values import as_text

@@ -28,7 +28,6 @@ from dscheck.traces.logs.syntax.times.timestamps import parse_time
 
 RecordSelection = Callable[["Export"], Iterable[Record]]
 
-NAME = "export"
 KEYS = lazy_pattern(
     r"(?:jsonPayload|textPayload|resource|labels|severity|logName|insertId|line|fields|@?timestamp|_source|_id"
     r"|kubernetes|log|log_processed|date|time|stream|resourceLogs)(?:[.\[].*)?"

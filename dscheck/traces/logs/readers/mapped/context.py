@@ -44,9 +44,9 @@ class FileContext:
         file: str,
         options: ReadOptions,
         *,
-        is_service_log: bool,
-        groups: Iterable[str],
-        columns: Sequence[tuple[str, str]],
+        is_service_log: bool = False,
+        groups: Iterable[str] = (),
+        columns: Sequence[tuple[str, str]] = (),
     ) -> None:
         self.file = file
         self.options = options

@@ -20,7 +20,7 @@ is a reason for doubt only if `cache` turns out to be a service with events. If 
 run, the trace carries the doubt to them: in `claims`, or in a *quiet source*, a container or file without events.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -51,7 +51,6 @@ from dscheck.traces.logs.readers.mapped.nodes import NodeAssigner
 from dscheck.traces.logs.readers.mapped.translation import DefaultFields, Records, Translator
 from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.files.file_names import service_of_file
-from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE
 from dscheck.traces.logs.syntax.service_names import service_of
 from dscheck.traces.logs.syntax.times.time_bases import Timing, timing_of
@@ -64,13 +63,8 @@ class MappedReader:
     """Builds the trace of one file from its records.
 
     Args:
-        file: the name of the file.
-        options: the mapping file and the other reading options.
         default_fields: gives the native fields of a record where there is no mapping file, or only a partial one.
-        is_service_log: the file is the log of a program, so most of its records are not events.
         point: the decimal separator of timestamps, if it is known.
-        groups: for a text log, the named groups of its pattern.
-        columns: for a table, the name and the native field of each column.
 
     Attributes:
         mapping: the parsed mapping file.
@@ -78,25 +72,15 @@ class MappedReader:
         needs_last_lines: the caller may not pass over any line, since each may be the last of its node.
     """
 
-    def __init__(
-        self,
-        file: str,
-        options: ReadOptions,
-        default_fields: DefaultFields,
-        *,
-        is_service_log: bool = False,
-        point: str | None = None,
-        groups: Iterable[str] = (),
-        columns: Sequence[tuple[str, str]] = (),
-    ) -> None:
-        self._context = FileContext(file, options, is_service_log=is_service_log, groups=groups, columns=columns)
-        self._translator = Translator(self._context, default_fields)
-        self._nodes = NodeAssigner(self._context)
-        self._converter = EventConverter(self._context, point)
+    def __init__(self, context: FileContext, default_fields: DefaultFields, point: str | None = None) -> None:
+        self._context = context
+        self._translator = Translator(context, default_fields)
+        self._nodes = NodeAssigner(context)
+        self._converter = EventConverter(context, point)
         self._copies: CopiedEvents | None = None
-        self.mapping = self._context.mapping
-        self.skipped = self._context.skipped
-        self.needs_last_lines = options.needs.needs_last_lines
+        self.mapping = context.mapping
+        self.skipped = context.skipped
+        self.needs_last_lines = context.options.needs.needs_last_lines
 
     def needs_next_line(self) -> bool:
         """Return whether the caller must supply the next line, even if it has no word of an event.

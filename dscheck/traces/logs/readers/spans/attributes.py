@@ -16,11 +16,10 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
-from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.logs.meaning.detection.log_fields import is_role, is_term
 from dscheck.traces.logs.readers.spans.record import Span, SpanDoubt
 from dscheck.traces.logs.syntax.fields import typed
-from dscheck.traces.logs.syntax.signals import mentions_leader
+from dscheck.traces.logs.syntax.signals import may_lead, mentions_leader
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 
@@ -80,12 +79,6 @@ def attribute_value(field: str, key: str, value: Any) -> Any:
     if field == "term":
         return typed("term", str(value)) if is_term(value) else None
     return str(value) if truth is None else None
-
-
-@lru_cache(maxsize=4096)
-def may_lead(role: str) -> bool:
-    """Whether a role denotes a leader, or is unclear."""
-    return is_leader(role) is not False
 
 
 def attribute_sets(span: Span) -> tuple[Mapping[str, Any], ...]:

@@ -8,7 +8,7 @@ from dscheck.traces.account import Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, names_group
 from dscheck.traces.logs.meaning.detection.log_fields import is_role
-from dscheck.traces.logs.readers.spans.attributes import end_of, may_lead
+from dscheck.traces.logs.readers.spans.attributes import end_of
 from dscheck.traces.logs.readers.spans.names import (
     CHANGES_ROLE,
     Mention,
@@ -18,7 +18,7 @@ from dscheck.traces.logs.readers.spans.names import (
     time_of,
 )
 from dscheck.traces.logs.readers.spans.record import Span, SpanDoubt
-from dscheck.traces.logs.syntax.signals import mentions_leader
+from dscheck.traces.logs.syntax.signals import may_lead, mentions_leader
 
 TimedRole = tuple[int, Mention]  # a record with a role, and the time at which it sets it
 

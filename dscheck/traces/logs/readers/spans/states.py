@@ -34,7 +34,6 @@ from dscheck.traces.logs.readers.spans.attributes import (
     attribute_value,
     end_of,
     lists_locks,
-    may_lead,
     may_record_state,
     meaning_of,
     role_attributes,
@@ -83,6 +82,7 @@ from dscheck.traces.logs.readers.spans.sections import (
     is_own_section,
     overlapping,
 )
+from dscheck.traces.logs.syntax.signals import may_lead
 
 _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
 _MAX_LISTED = 10
