@@ -36,7 +36,7 @@ _NOT_READ_AGAIN = Doubt(
 
 def has_open_phrases(context: PassContext) -> bool:
     """Return whether some line that was read leaves the value of a phrase open."""
-    return context.rules is not None and context.rules.reader.phrases.has_questions
+    return context.rules is not None and bool(context.rules.reader.phrases.questions)
 
 
 def decide_by_each_reading(

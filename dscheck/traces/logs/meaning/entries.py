@@ -28,7 +28,6 @@ from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, NODE_KEYS
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, Writer, writer_keys, writer_of
 from dscheck.traces.logs.meaning.inner_lines import add_nested_host, inner_line, is_event_within, merged
 from dscheck.traces.logs.meaning.line_times import leading_time_key
-from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.log_pattern import compiled, matched_groups
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.node_logs import add_process_id
@@ -324,6 +323,7 @@ class EntryReader:
         is_export: the lines come from an export.
         is_array: they are the elements of a JSON array.
         is_run_log: `dscheck run` has written them.
+        mapping: its rules know whether they have fitted a line.
         go: decodes the output of `go test`.
         decodes_go: false if the caller reads Go's records themselves.
         uncaught: the exceptions that may have ended the program, among the lines whose entries were requested.
@@ -343,25 +343,20 @@ class EntryReader:
         self.uncaught = UncaughtExceptions()
         self._stack_traces = StackTraces()
         self._plans = Plans()
-        self._mapping = mapping_of(options)
+        self.mapping = mapping_of(options)
         self._file_node = node_of_file(source.name, options.run.files)
-        pattern = options.pattern or self._mapping.pattern
+        pattern = options.pattern or self.mapping.pattern
         self._pattern = compiled(pattern, Place(source.name, 0), ()) if pattern else None
-        self.go = GoOutput(self._mapping.read_keys | self._mapping.source_keys)
+        self.go = GoOutput(self.mapping.read_keys | self.mapping.source_keys)
         self.decodes_go = True
         if self._pattern:
             self.go.keep_matches(self._pattern.pattern, self._pattern)
-        self._maps_time = "ts" in self._mapping.fields or bool(self._pattern and "ts" in self._pattern.groupindex)
-        self._time_layout = options.times.layout or self._mapping.times.layout
-        self.has_mapping = bool(self._mapping.rules or self._mapping.keep or pattern)
-        self.has_stated_text = "text" in self._mapping.stated_parts
-        self.has_stated_layout = bool(self._mapping.parts or self._time_layout)
-        skipped.pending.append(partial(note_unused_parts, self._mapping, "text", source.name, skipped))
-
-    @property
-    def mapping(self) -> FieldMapping:
-        """The mapping, whose rules know whether they have fitted a line."""
-        return self._mapping
+        self._maps_time = "ts" in self.mapping.fields or bool(self._pattern and "ts" in self._pattern.groupindex)
+        self._time_layout = options.times.layout or self.mapping.times.layout
+        self.has_mapping = bool(self.mapping.rules or self.mapping.keep or pattern)
+        self.has_stated_text = "text" in self.mapping.stated_parts
+        self.has_stated_layout = bool(self.mapping.parts or self._time_layout)
+        skipped.pending.append(partial(note_unused_parts, self.mapping, "text", source.name, skipped))
 
     def needs_next_line(self) -> bool:
         """Return whether any line may continue a traceback or a split line."""
@@ -483,7 +478,7 @@ class EntryReader:
     def _state_text_and_time(self, entry: LogEntry) -> None:
         record = entry.record
         record.plan = None
-        entry.wrapper = {**entry.wrapper, **state_text(record, self._mapping)}
+        entry.wrapper = {**entry.wrapper, **state_text(record, self.mapping)}
         state_time(record, entry.text, self._time_layout)
         if (text := record.get(STATED_TEXT)) is not None:
             entry.stated = {"message": text}
@@ -491,17 +486,9 @@ class EntryReader:
             if level := preamble_of(text, record.get(TIME)).level:
                 entry.wrapper = {"level": level, **entry.wrapper}
 
-    def level_for(self, captured: str) -> Any:
-        """Return a level that a template has captured, as the mapping translates it."""
-        return stated_level(NOTHING, captured, self._mapping) or captured
-
-    def note_unused_level(self) -> None:
-        """Report a rule for the level that has fitted no entry."""
-        note_unused_parts(self._mapping, "level", self._source.name, self._skipped)
-
     def unwrap(self, entry: LogEntry) -> None:
         """Add to the record the fields of its nested objects, and those of a message that wraps the event."""
-        _unwrap(entry, self._mapping.source_keys, has_spec=self._skipped.has_spec)
+        _unwrap(entry, self.mapping.source_keys, has_spec=self._skipped.has_spec)
 
     def complete(self, entry: LogEntry) -> None:
         """Apply the mapping to an entry, and find its time and its writer."""
@@ -522,10 +509,10 @@ class EntryReader:
             self._apply_mapping(entry)
         elif layout.needs_native:
             entry.native = native_record(record)
-        if "level" in self._mapping.stated_parts:
+        if "level" in self.mapping.stated_parts:
             found = entry.fields().get("level") if entry.is_mapped else None
             found = entry.level(prefers_preamble=True) if found is None else found
-            if (level := stated_level({**entry.wrapper, **record}, found, self._mapping)) is not None:
+            if (level := stated_level({**entry.wrapper, **record}, found, self.mapping)) is not None:
                 entry.stated = {**entry.stated, "level": level}
         native = entry.native
         has_mapped_time = self._maps_time and "ts" in native  # `ts = created_at`
@@ -543,13 +530,13 @@ class EntryReader:
     def _apply_mapping(self, entry: LogEntry) -> None:
         record = entry.record
         record[FILE] = self._file_node
-        if PID in self._mapping.source_keys:
+        if PID in self.mapping.source_keys:
             add_process_id(record)
-        entry.is_kept = self._mapping.keeps(record)
+        entry.is_kept = self.mapping.keeps(record)
         if not entry.is_kept:
             return
-        entry.native = self._mapping.record(record, Place(self._source.name, entry.line), native_record(record))
-        entry.is_mapped = bool(self._mapping.rules or self._pattern)
+        entry.native = self.mapping.record(record, Place(self._source.name, entry.line), native_record(record))
+        entry.is_mapped = bool(self.mapping.rules or self._pattern)
         if entry.is_mapped and (node := entry.native.get("node")) is not None:
             entry.writer = (*entry.writer, (GIVEN, str(node)))
 

@@ -290,6 +290,11 @@ class BlockExtractor:
         self._file.event_count += len(indices)
 
 
+def selected_records(file: Extraction, export: "Export") -> Iterator["Record"]:
+    """Yield the records of an export that must be read one by one."""
+    return BlockExtractor(file).selected_records(export)
+
+
 def _is_bare_logfmt(plan: ShapePlan) -> bool:
     return TEXT in plan.entry.record and not plan.entry.is_prose and not plan.envelope_size
 

@@ -1,19 +1,18 @@
 """Finds the events of a file one entry at a time. `extraction` gives the overview."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from dscheck.language.rules.matches import MATCH
 from dscheck.language.rules.templates import Template
-from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, RuleFile
+from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.logs.meaning.detection.writers import GIVEN
 from dscheck.traces.logs.meaning.entries import LogEntry, Selection
-from dscheck.traces.logs.syntax.files.sources import Source
-from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.meaning.stated_layout import stated_level
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
@@ -27,45 +26,25 @@ from dscheck.traces.logs.templates.extraction import (
     states_node,
 )
 from dscheck.traces.logs.templates.field_paths import at_path
-from dscheck.traces.logs.templates.matching import TemplateMatcher
 from dscheck.traces.logs.templates.needs import ENTRY, OTHER_LINE, REPEAT
 from dscheck.traces.logs.templates.open_entries import OpenEntries
 from dscheck.traces.logs.templates.reports import SUBJECT, mark_report
-
-if TYPE_CHECKING:
-    from dscheck.traces.logs.readers.exports.collectors import Export
-    from dscheck.traces.logs.readers.exports.records import Record
 
 _MAX_WHOLE_RECORDS = 2000  # events that keep all their fields for diagrams, beside one for each set of keys
 _MAX_REPEATS = 1_000_000  # entries that syslog's summaries may add to a file
 
 
 class EntryExtractor:
-    """Adds the events of single entries to the `Extraction` of a file, whose arguments it takes."""
+    """Adds the events of single entries to the `Extraction` of a file."""
 
-    def __init__(
-        self,
-        source: Source,
-        form: str,
-        options: ReadOptions,
-        rules: RuleFile,
-        matcher: TemplateMatcher,
-        *,
-        keeps_all: bool,
-    ) -> None:
-        self._file = Extraction(source, form, options, rules, matcher, _selected_records, keeps_all=keeps_all)
-        matcher.answers = options.needs.phrases
-        matcher.phrases.take_open()
-        self._open_entries = OpenEntries(matcher, is_export=self._file.reader.is_export)
+    def __init__(self, file: Extraction) -> None:
+        self._file = file
+        file.matcher.phrases.take_open()
+        self._open_entries = OpenEntries(file.matcher, is_export=file.reader.is_export)
         self._sampled: set[tuple[str | None, bool, bool]] = set()
         self._shapes: set[tuple[str | None, ...]] = set()  # the names and keys of the events that keep all fields
         self._last_line = 0
         self._repeats_left = _MAX_REPEATS
-
-    @property
-    def extraction(self) -> Extraction:
-        """What has been found so far."""
-        return self._file
 
     def read_lines(self, select: Selection | None = None) -> None:
         """Read a log. `select` chooses the lines that a second reading needs."""
@@ -205,7 +184,7 @@ class EntryExtractor:
                         )
             own = {**fields, **captures, **marks}
             if "level" in captures:
-                own["level"] = self._file.reader.level_for(captures["level"])
+                own["level"] = stated_level({}, captures["level"], self._file.reader.mapping) or captures["level"]
             shape = (name, *own)
             record = None
             columns = {}
@@ -234,10 +213,6 @@ class EntryExtractor:
             self._file.samples.append(
                 SampleLine(Place(self._file.name, entry.line), fields, entry.text, time, entry.record.stream)
             )
-
-
-def _selected_records(file: Extraction, export: "Export") -> Iterator["Record"]:
-    return BlockExtractor(file).selected_records(export)
 
 
 def _may_be_damaged(text: str) -> bool:

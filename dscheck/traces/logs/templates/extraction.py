@@ -82,6 +82,7 @@ class Extraction:
         self.templates = rules.templates
         self.has_fields = rules.has_fields
         self.matcher = matcher
+        matcher.answers = options.needs.phrases
         self.keeps_all = keeps_all
         self.needs = Needs(rules)
         self.needs_native_events = not rules.templates and not (self.needs.only_lines and self.needs.all_lines)

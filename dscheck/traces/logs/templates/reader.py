@@ -23,7 +23,7 @@ from dscheck.traces.logs.meaning.detection.system_logs import recognized_mapping
 from dscheck.traces.logs.meaning.detection.writers import FIRST_WORD, GIVEN, nodes_of
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_mapped_settings
-from dscheck.traces.logs.meaning.stated_layout import unused_rule_doubt
+from dscheck.traces.logs.meaning.stated_layout import note_unused_parts, unused_rule_doubt
 from dscheck.traces.logs.meaning.summary import source_name
 from dscheck.traces.logs.readers import SPANS, choose, read_source
 from dscheck.traces.logs.readers.csv_table import states_time_unit
@@ -40,6 +40,7 @@ from dscheck.traces.logs.syntax.skipped_lines import with_doubts_of_source
 from dscheck.traces.logs.syntax.times.serial_dates import with_serial_date_doubt
 from dscheck.traces.logs.syntax.times.time_bases import timing_of
 from dscheck.traces.logs.syntax.writer_labels import normalized
+from dscheck.traces.logs.templates.block_extraction import selected_records
 from dscheck.traces.logs.templates.entry_extraction import EntryExtractor
 from dscheck.traces.logs.templates.extraction import MAX_EXAMPLES, VARYING, Extraction
 from dscheck.traces.logs.templates.matching import TemplateMatcher
@@ -125,9 +126,10 @@ class RuleReader:
         if file in self._partly_printed and (wanted is None or _lacks_any(printed, file, wanted)):
             form, options = self._partly_printed[file]
             matcher = TemplateMatcher(self._rules)
-            extractor = EntryExtractor(open_source(file), form, options, self._rules, matcher, keeps_all=False)
-            extractor.read_lines(printed.selection(wanted))
-            found = extractor.extraction
+            found = Extraction(
+                open_source(file), form, options, self._rules, matcher, selected_records, keeps_all=False
+            )
+            EntryExtractor(found).read_lines(printed.selection(wanted))
             self._nodes(found, file, form, options)
             printed = self._printed[file] = found.printed
             if wanted is None:
@@ -202,8 +204,10 @@ class RuleReader:
         return self._needs.only_lines or not recognized_mappings(source.head)
 
     def _extracted(self, source: Source, form: str, options: ReadOptions) -> Extraction:
-        extractor = EntryExtractor(source, form, options, self._rules, self._matcher, keeps_all=self._keeps_all)
-        found = extractor.extraction
+        found = Extraction(
+            source, form, options, self._rules, self._matcher, selected_records, keeps_all=self._keeps_all
+        )
+        extractor = EntryExtractor(found)
         if form in LOG_FORMATS:
             extractor.read_lines()
         else:
@@ -219,7 +223,7 @@ class RuleReader:
         if options.mapping and is_applied:
             self._mappings.append(found.reader.mapping)
         if "level" in self._needs.fields:
-            found.reader.note_unused_level()
+            note_unused_parts(found.reader.mapping, "level", source.name, found.skipped)
         self._examples.update(islice(found.examples.items(), MAX_EXAMPLES - len(self._examples)))
         if found.is_filtered:
             self._filtered.add(source.name)

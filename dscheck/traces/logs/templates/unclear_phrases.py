@@ -133,11 +133,6 @@ class UnclearPhrases:
         self._last = {one: name for one in self.templates for name in self.read[one] if name == one.last_phrase}
         self._open: OpenPhrases = {}  # of the latest entry
 
-    @property
-    def has_questions(self) -> bool:
-        """Whether some line has left open what the value of a phrase is."""
-        return bool(self.questions)
-
     # --- Examining a match, in any reading ---
 
     def problem(self, template: Template, match: re.Match[str], reading: PhraseReading | None) -> Unclear | None:
