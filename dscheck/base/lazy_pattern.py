@@ -1,12 +1,12 @@
-"""Regular expressions that are compiled on first use. Compiling those of all log formats would delay every start."""
+"""Regular expressions that are compiled on first use. Compiling all of them would delay every start."""
 
 import re
 from collections.abc import Iterable
-from typing import Any, cast
+from typing import Any, AnyStr, cast
 
 
 class _LazyPattern:
-    def __init__(self, pattern: str, flags: int) -> None:
+    def __init__(self, pattern: str | bytes, flags: int) -> None:
         self._arguments = self.pattern, self.flags = pattern, flags
 
     def __getattr__(self, name: str) -> Any:
@@ -17,9 +17,9 @@ class _LazyPattern:
         return attribute
 
 
-def lazy_pattern(pattern: str, flags: int = 0) -> re.Pattern[str]:
+def lazy_pattern(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     """Return an object with the attributes of the compiled pattern. The functions of `re` do not accept it."""
-    return cast("re.Pattern[str]", _LazyPattern(pattern, flags))
+    return cast("re.Pattern[AnyStr]", _LazyPattern(pattern, flags))
 
 
 class KeywordPattern:

@@ -1,7 +1,8 @@
 """The units of time, and the text of a time with or without one."""
 
-import re
 from typing import TYPE_CHECKING
+
+from dscheck.base.lazy_pattern import lazy_pattern
 
 if TYPE_CHECKING:
     from fractions import Fraction
@@ -12,7 +13,7 @@ UNITS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9, "min": 60 * 10**9, "h": 
 RESOLUTIONS = ("ms", "us", "ns")
 """The units in which a spec can count its durations. It takes the first that makes all of them integers."""
 
-EXPONENT = re.compile(r"[eE][-+]?[0-9]{1,2}(?![0-9])")
+EXPONENT = lazy_pattern(r"[eE][-+]?[0-9]{1,2}(?![0-9])")
 """What may come between the digits and the unit, as in `1e-6`. Two digits at most keep the exact value short."""
 
 _MAX_DECIMALS = 6

@@ -3,10 +3,10 @@
 None of their words is reserved. These errors only replace others, so a spec may still use `await` as a name.
 """
 
-import re
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.source import Span
 from dscheck.language.mutating_methods import RECEIVERS
 
@@ -43,7 +43,7 @@ FOLD = (
 )
 """The advice for `fold(f, 0, l)` and Python's `reduce`."""
 
-FOLD_NAMES = re.compile(r"(?i:(?:fold|reduce)_?(?:l|r|left|right|set|seq|function)?|accumulate)")
+FOLD_NAMES = lazy_pattern(r"(?i:(?:fold|reduce)_?(?:l|r|left|right|set|seq|function)?|accumulate)")
 """What other languages call a fold."""
 
 VALUES_AS_TYPE = (

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.source import SourceFile, Span
 from dscheck.host.interpreter import gc_paused
 from dscheck.language import syntax
@@ -32,7 +33,7 @@ MAX_BRACKETS = 100
 MAX_REPARSE_LENGTH = 20_000  # characters; a longer process reports only its first error, as reparsing is slow
 MAX_LEVELS = 150
 """The maximum tree depth. Later stages recurse over the tree, and Python's default limit is 1,000 frames."""
-_SPEC_START = re.compile(r"protocol\b|(?:timing|schedules?)[ \t]+\w+[ \t]*:", re.ASCII)
+_SPEC_START = lazy_pattern(r"protocol\b|(?:timing|schedules?)[ \t]+\w+[ \t]*:", re.ASCII)
 
 
 @gc_paused()

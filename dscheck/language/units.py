@@ -3,9 +3,9 @@
 Later stages see ordinary numbers. `dimensions.py` keeps them apart from the numbers without a unit.
 """
 
-import re
 from typing import TYPE_CHECKING, TypeVar
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.time_units import EXPONENT, RESOLUTIONS, UNITS
 from dscheck.language import syntax
 from dscheck.language.findings import Findings
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 _Node = TypeVar("_Node")
 _MAX_LENGTH = 40  # Characters.
-_NUMBER = re.compile(f"^[0-9.]*(?:{EXPONENT.pattern})?")
+_NUMBER = lazy_pattern(f"^[0-9.]*(?:{EXPONENT.pattern})?")
 
 
 def unit_of(text: str) -> str:

@@ -9,16 +9,17 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Literal
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.record import record
 from dscheck.base.source import Span
 from dscheck.language.keywords import DECLARATIONS
 
-PIECE = re.compile(r'"[^"\n]*"?|#[^\n]*|[()\[\]{}]|\n')
-BLANK = re.compile(r"(?:[ \t\n]|#[^\n]*)*")
-WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
-LINE = re.compile(r"^(?P<indent>[ \t]*)(?P<code>[^\s#])?.*\n?", re.MULTILINE)
-RULE_DECLARATION = re.compile(r"^(?:rule\b|optional[ \t]+event\b|event[ \t]+\w+[ \t]*=)", re.MULTILINE)
-DOCSTRING = re.compile(
+PIECE = lazy_pattern(r'"[^"\n]*"?|#[^\n]*|[()\[\]{}]|\n')
+BLANK = lazy_pattern(r"(?:[ \t\n]|#[^\n]*)*")
+WORD = lazy_pattern(r"[A-Za-z_][A-Za-z0-9_]*")
+LINE = lazy_pattern(r"^(?P<indent>[ \t]*)(?P<code>[^\s#])?.*\n?", re.MULTILINE)
+RULE_DECLARATION = lazy_pattern(r"^(?:rule\b|optional[ \t]+event\b|event[ \t]+\w+[ \t]*=)", re.MULTILINE)
+DOCSTRING = lazy_pattern(
     r"""^[ \t]*(?P<it>r?(?P<quotes>"{3}|'{3})(?:(?!(?P=quotes)).)*(?P=quotes))[ \t]*(?=#|$)""", re.MULTILINE | re.DOTALL
 )
 

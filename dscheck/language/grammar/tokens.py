@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from typing import Protocol
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.time_units import EXPONENT, UNITS
 from dscheck.language.grammar.indentation import NEWLINE, NEWLINE_BEFORE_OPERATOR
 from dscheck.language.grammar.layout import PIECE, is_rule_file, skip_blank
@@ -12,7 +13,7 @@ from dscheck.language.grammar.trees import Token
 from dscheck.language.keywords import HARD_KEYWORDS
 
 # The longest match is always correct: no two operators that may be adjacent form a longer operator.
-LEXEME = re.compile(
+LEXEME = lazy_pattern(
     r"[ \t]*(?:(?P<line_end>(?:\n[ \t]*|#[^\n]*)+)|(?P<word>[A-Za-z_][A-Za-z0-9_]*)"
     r'|(?P<DECIMAL>[0-9]+\.[0-9]+)|(?P<NUMBER>[0-9]+)|(?P<STRING>"[^"\n]*")'
     r"|(?P<sign>\.\.|->|~>|\|\||[=!<>]=|[-+*%|&^]=|//=?|\*\*|[^ \t\n]))"
@@ -23,22 +24,22 @@ TERMINAL_SPELLINGS = {
 }
 """The terminals that have more than one spelling."""
 
-_LINE_TEXT = re.compile(r"[ \t]*(?!(?:expect|refused|given)\b)([^\s#](?:[^\n#]*[^\s#])?)")
-_FAIR_TIMEOUT = re.compile(r"[ \t]*(?:strong[ \t]+)?fair[ \t]+on[ \t]+(?P<word>timeout)[ \t]+(?P<name>\w+)")
-_CONTINUATION = re.compile(r"(?:and|or|implies|iff|when)\b")
-_CALL = re.compile(r"[ \t]*\((?![\w\s,()]*\)[ \t]*in\b)")  # `choose(x)`, but not `choose (a, b) in pairs`
-_EOL = re.compile(r"[ \t]*[#\n]")  # In `send M to all`, a word on the next line is not the name of a process.
-_TO = re.compile(r"[ \t]*to\b")
-_UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
-_PERCENT = re.compile(r"[ \t]*%")
-_PROCESS_SET = re.compile(r"[ \t]+(?P<name>[A-Za-z_]\w*)")
+_LINE_TEXT = lazy_pattern(r"[ \t]*(?!(?:expect|refused|given)\b)([^\s#](?:[^\n#]*[^\s#])?)")
+_FAIR_TIMEOUT = lazy_pattern(r"[ \t]*(?:strong[ \t]+)?fair[ \t]+on[ \t]+(?P<word>timeout)[ \t]+(?P<name>\w+)")
+_CONTINUATION = lazy_pattern(r"(?:and|or|implies|iff|when)\b")
+_CALL = lazy_pattern(r"[ \t]*\((?![\w\s,()]*\)[ \t]*in\b)")  # `choose(x)`, but not `choose (a, b) in pairs`
+_EOL = lazy_pattern(r"[ \t]*[#\n]")  # In `send M to all`, a word on the next line is not the name of a process.
+_TO = lazy_pattern(r"[ \t]*to\b")
+_UNIT = lazy_pattern(r"[A-Za-z]\w*", re.ASCII)
+_PERCENT = lazy_pattern(r"[ \t]*%")
+_PROCESS_SET = lazy_pattern(r"[ \t]+(?P<name>[A-Za-z_]\w*)")
 # What follows a percentage, and cannot be the right operand of a remainder.
-_NO_OPERAND = re.compile(
+_NO_OPERAND = lazy_pattern(
     r"[ \t]*(?:[)\]},:*/+<>=!]|\.\.|(?:and|or|implies|iff|in|if|else|for|when)\b"
     r"|expect[ \t]+(?:holds|violates|deadlock|chance|mean)\b)"
 )
-_CLOCK_DRIFT = re.compile(r"[ \t]*clock[ \t]+(?:\w+[ \t]+)?drift\b")
-_CLOCK_OFFSET = re.compile(_CLOCK_DRIFT.pattern + r"[^#\n]*%[ \t]*offset\b")
+_CLOCK_DRIFT = lazy_pattern(r"[ \t]*clock[ \t]+(?:\w+[ \t]+)?drift\b")
+_CLOCK_OFFSET = lazy_pattern(_CLOCK_DRIFT.pattern + r"[^#\n]*%[ \t]*offset\b")
 _LOOKAHEAD = 80  # characters
 _TEMPORAL_WORDS = ("always", "eventually")
 # Evidence that a word is a name: a declaration, a binder, a membership test or an enum value.

@@ -4,6 +4,7 @@ import re
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.source import Span
 from dscheck.base.wording import closest
 from dscheck.language import syntax
@@ -15,9 +16,9 @@ from dscheck.language.keywords import BLOCKS, DECLARATIONS, MEMBERS, RESERVED_ME
 from dscheck.language.omitted_features import AS_DECLARATIONS, located
 from dscheck.language.syntax_errors.edits import insertion, replacement
 
-_SELF_PARAMETER = re.compile(r"\s+(?:\w+ +)*(?:def|action) +\w+ *\( *(?P<it>self *(?:, *|(?=\))))")
-_TRIPLE_QUOTES = re.compile("\"{3}|'{3}")
-_LONE_STRING = re.compile(r"""("[^"\n]*"|'[^'\n]*')(?=[ \t]*\n)""")
+_SELF_PARAMETER = lazy_pattern(r"\s+(?:\w+ +)*(?:def|action) +\w+ *\( *(?P<it>self *(?:, *|(?=\))))")
+_TRIPLE_QUOTES = lazy_pattern("\"{3}|'{3}")
+_LONE_STRING = lazy_pattern(r"""("[^"\n]*"|'[^'\n]*')(?=[ \t]*\n)""")
 MAX_WORD_LENGTH = 40
 """Longer words get no spelling suggestion, since the comparison would be slow."""
 

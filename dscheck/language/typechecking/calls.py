@@ -1,9 +1,9 @@
 """Resolves calls to built-ins, record constructors, and the spec's own functions and helpers."""
 
-import re
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Label
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.source import Span
 from dscheck.base.wording import counted
 from dscheck.language import syntax
@@ -44,7 +44,7 @@ _PYTHON_FUNCTIONS = {
 }
 """What to write for the functions of Python that have no counterpart."""
 
-_IN_FLIGHT = re.compile(r"(?i:in_?(flight|transit)|undelivered|pending(_messages)?)")
+_IN_FLIGHT = lazy_pattern(r"(?i:in_?(flight|transit)|undelivered|pending(_messages)?)")
 _COUNT_IN_FLIGHT = (
     "to limit the messages in flight, write `bound few: sent(M) - delivered(M) <= 2`; for other properties, count them "
     "in a `ghost var`, adding 1 for each recipient and subtracting 1 in the handler. Both still count a lost message"

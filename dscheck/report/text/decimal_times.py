@@ -6,17 +6,18 @@ from dataclasses import replace
 from fractions import Fraction
 from math import ceil, floor
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.time_units import UNITS
 from dscheck.results.spacetime import Diagram
 
-_FRACTION = re.compile(r"-?\d+/[1-9]\d*")
-_NUMBER = re.compile(r"-?\d+(\.\d+|/[1-9]\d*)?")
+_FRACTION = lazy_pattern(r"-?\d+/[1-9]\d*")
+_NUMBER = lazy_pattern(r"-?\d+(\.\d+|/[1-9]\d*)?")
 _PLACES = range(2, 10)
-_RESULT = re.compile(r"(?P<number>-?\d+/[1-9]\d*)(?P<unit>[mun]s)?")
+_RESULT = lazy_pattern(r"(?P<number>-?\d+/[1-9]\d*)(?P<unit>[mun]s)?")
 _BOUND = r"-?\d+(?:\.\d+|/[1-9]\d*)?(?:[mun]?s)?"
 _LOWER_BOUND = f"(?P<low>{_BOUND}) (?P<low_sign><=?) "
 _CONDITION = rf"(?:{_LOWER_BOUND})?\b(?P<name>[A-Za-z_]\w*) (?P<sign>[<>]=?|==) (?P<bound>{_BOUND})"
-_CONDITION_OR_RESULT = re.compile(f"{_CONDITION}|{_RESULT.pattern}")
+_CONDITION_OR_RESULT = lazy_pattern(f"{_CONDITION}|{_RESULT.pattern}")
 _RESULT_PLACES = 3
 
 

@@ -3,13 +3,13 @@
 This module has the registry of the readers, and detects the format. A reader is imported when it is first needed.
 """
 
-import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.record import record
 from dscheck.base.wording import hint
 from dscheck.host.interpreter import gc_paused
@@ -92,9 +92,9 @@ READERS: tuple[Reader, ...] = (
 )
 SPANS = ("otlp", "jaeger")
 _MAPPED = frozenset({*LOG_FORMATS, "shiviz", "csv"})  # These apply a whole mapping file.
-_CONTROL = re.compile(r"[\x01-\x06\x0e-\x1a]")
+_CONTROL = lazy_pattern(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
-_MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')  # a pretty-printed object, `[[` or `[]`
+_MULTILINE_JSON = lazy_pattern(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')  # a pretty-printed object, `[[` or `[]`
 _BY_NAME = {reader.name: reader for reader in READERS}
 
 

@@ -6,6 +6,7 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
@@ -72,13 +73,13 @@ from dscheck.traces.logs.syntax.signals import (
 
 # The end of a line that was cut inside an object (`{"ro`), after a key (`term=`), inside `term` (`role=leader te`), or
 # inside a value that matters (`hold=tr`, `role=lead`).
-_CUT_ENDING = re.compile(
+_CUT_ENDING = lazy_pattern(
     r'\{"[^}]*\Z|\b(?:node|role|term|lock|hold|kind|f|key|value)=\Z'
     r"|=\S+ (?:t|te|ter|term)\Z|\bhold=(?:t|tr|tru|f|fa|fal|fals)\Z|\brole=(?i:le|lea|lead|leade)\Z"
 )
 _ENDING_LENGTH = 1000
-_STEP_NAME = re.compile(r"\b(?:action|f)=")
-_NODE_MEMBER = re.compile(r"""node["']:""")
+_STEP_NAME = lazy_pattern(r"\b(?:action|f)=")
+_NODE_MEMBER = lazy_pattern(r"""node["']:""")
 _MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++|[\[{])"""  # a string's content, a word or a bracket
 
 

@@ -12,7 +12,7 @@ from re import _compiler, _parser  # type: ignore[attr-defined]  # The standard 
 from string import ascii_letters
 from typing import Any, NamedTuple
 
-from dscheck.base.lazy_pattern import KeywordPattern
+from dscheck.base.lazy_pattern import KeywordPattern, lazy_pattern
 
 _JOINERS = b"_-."  # A key may have these between its letters.
 _KEPT = {ord(one): one.lower() for one in f"{ascii_letters}{_JOINERS.decode()}\n"} | dict.fromkeys(b"0123456789", "0")
@@ -20,8 +20,8 @@ _AS_TOKENS = "".join(_KEPT.get(code, " ") for code in range(256)).encode()
 _AS_KEYS = bytes(ord("=") if code in b"=:" else token for code, token in enumerate(_AS_TOKENS))
 _AS_WORDS = bytes.maketrans(b"0" + _JOINERS, b"    ")
 _END_OF_NUMBER = b"0 "
-_LETTERS = re.compile("[a-z]+")
-_ESCAPED_SPACE = re.compile(rb"\\(?:[bfnrt]|u[\da-fA-F]{4})")
+_LETTERS = lazy_pattern("[a-z]+")
+_ESCAPED_SPACE = lazy_pattern(rb"\\(?:[bfnrt]|u[\da-fA-F]{4})")
 _READ_AS_NULL = " null none "  # The readers write these for `nil` and for an empty value.
 
 

@@ -3,10 +3,10 @@
 A misspelled path would otherwise disable a check silently.
 """
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.wording import closest, counted, listed
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Subject
 from dscheck.traces.errors import shortened
@@ -19,8 +19,8 @@ from dscheck.traces.logs.meaning.mapping.rules import Rule, sides_of
 
 _MAX_NOTES = 12
 _MAX_EXAMPLES = 4
-_GROUP = re.compile(r"(?<!\\)([$\\])[1-9](?![\d.])")
-_COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
+_GROUP = lazy_pattern(r"(?<!\\)([$\\])[1-9](?![\d.])")
+_COMMENT = lazy_pattern(r'(?:"[^"]*"|[^"]*?)\s#\s')
 
 
 class _RuleNote(str):

@@ -4,7 +4,6 @@ The formats are specified at https://systemd.io/JOURNAL_EXPORT_FORMATS/, and the
 The `MESSAGE` of each entry is read like a line of a service log.
 """
 
-import re
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from itertools import chain
@@ -24,7 +23,7 @@ from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 from dscheck.traces.logs.syntax.times.date_writing import date_of_unix_time
 
 NAME = "journald"
-KEYS = re.compile(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields
+KEYS = lazy_pattern(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields
 
 IS_OMITTED = "has a field that journalctl omits without --all"
 OMITTED = "@omitted"  # in an envelope, the names of the custom fields whose values journalctl has omitted

@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.wording import counted, listed
 from dscheck.host.files import files_below
 
@@ -21,10 +22,10 @@ _YEAR_LAST = r"([0-3]\d)([0-3]\d)(20\d\d)"
 UNIX_TIME_IN_NAME = r"1[4-9]\d{8}(?:\d{3})*(?!\d)"
 _DAILY = rf"{DAY_IN_NAME}.{{0,2}}|{_YEAR_LAST}"
 _ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
-_SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}", re.DOTALL)  # app.log.1, app.log-20250314
+_SUFFIXED = lazy_pattern(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}", re.DOTALL)  # app.log.1, app.log-20250314
 _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log", re.DOTALL)  # app.1.log, app-2025-03-14T10-00-00.000.log
-_OF_KUBELET = re.compile(r"(\d{1,6})\.log(?:\.\d{8}-\d{6})?(?:\.gz)?")
-_OF_RUNTIME = re.compile(rb'\S+ std(?:out|err) [FP] |\{"log":')
+_OF_KUBELET = lazy_pattern(r"(\d{1,6})\.log(?:\.\d{8}-\d{6})?(?:\.gz)?")
+_OF_RUNTIME = lazy_pattern(rb'\S+ std(?:out|err) [FP] |\{"log":')
 
 
 def trace_files(paths: Iterable[str], skipped: list[str] | None = None) -> list[str]:

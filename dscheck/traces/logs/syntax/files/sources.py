@@ -18,6 +18,7 @@ from itertools import chain
 from pathlib import Path
 from typing import Protocol
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.record import record
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
@@ -40,15 +41,15 @@ _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 # The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
 _COMPRESSED = (b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
 # Signs of UTF-8 in a file that began as UTF-16: a field such as `role=`, or the end of a line, without zero bytes.
-_NARROW_TEXT = re.compile(
+_NARROW_TEXT = lazy_pattern(
     rb'(?:node|role|state|term|hold|kind|action|value|[ "](?:h?lc|vc|vv))(?:=|":)|\n(?<=[\t\r -~]{16}\n)(?!\0)'
 )
 _BYTE_ORDER_MARK = "\ufeff"
 _SWAPPED_MARK = "\ufffe"
 # A colour code such as `ESC[31m`. grep adds `ESC[K` (erase line), and `tput sgr0` adds `ESC(B` (reset character set).
-_COLOUR = re.compile(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
+_COLOUR = lazy_pattern(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
 # A line of Compose that was copied from a web page or a mail, where no-break spaces keep its padding.
-_PASTED_LINE = re.compile(r"^[\w.@-]++ *+\xa0[ \xa0]*+\|.*", re.MULTILINE)
+_PASTED_LINE = lazy_pattern(r"^[\w.@-]++ *+\xa0[ \xa0]*+\|.*", re.MULTILINE)
 _WIDE = {  # longest first, because a UTF-32 mark starts with a UTF-16 mark
     codecs.BOM_UTF32_LE: "utf-32",
     codecs.BOM_UTF32_BE: "utf-32",
