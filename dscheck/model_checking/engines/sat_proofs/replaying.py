@@ -5,7 +5,7 @@ it shows is real, because only the reference semantics has produced it.
 """
 
 from collections.abc import Container, Iterable, Iterator
-from dataclasses import replace
+from functools import partial
 
 from dscheck.model_checking.engines.circuit import TRUE, Circuit
 from dscheck.model_checking.engines.sat_proofs.encoding import Atom, Bits, Slot, encode
@@ -14,10 +14,9 @@ from dscheck.model_checking.engines.sat_proofs.solutions import Solution
 from dscheck.model_checking.engines.sat_proofs.start import CRASHED
 from dscheck.model_checking.engines.sat_proofs.steps import Process, Step, Taken
 from dscheck.model_checking.engines.sat_proofs.values import Values
-from dscheck.model_checking.model.effects import Choose, Effect
-from dscheck.model_checking.model.expressions import Literal
 from dscheck.model_checking.model.layout import State, layout_of
-from dscheck.model_checking.model.system import BYZANTINE_CHOICE, System
+from dscheck.model_checking.model.lowering.encodings.byzantine import with_byzantine_choice
+from dscheck.model_checking.model.system import System
 from dscheck.model_checking.semantics.replay import Run, Schedule, ScheduledStep
 from dscheck.model_checking.semantics.step import EvaluatedNote, Transition, initial_notes, rule_transitions
 
@@ -68,7 +67,7 @@ class _Replay:
     def _initial_state(self) -> State | None:
         start = self._formula.start
         wanted = self._labels(start.state)
-        narrowed = _with_byzantine_choice(self._real, wanted)
+        narrowed = with_byzantine_choice(self._real, partial(_byzantine_members, wanted))
         fitting = [
             (state, notes)
             for state, notes in initial_notes(narrowed)
@@ -139,19 +138,8 @@ class _Replay:
         return fact.label, self._variables[fact.slot.variable].indices, fact.slot.indices
 
 
-def _with_byzantine_choice(real: System, labels: dict[Slot, set[object]]) -> System:
-    """Omit the initial states with other Byzantine processes than these labels say, since there may be thousands."""
-
-    def narrowed(effect: Effect) -> Effect:
-        match effect:
-            case Choose(name, Literal(sets) as over) if name.startswith(BYZANTINE_CHOICE):
-                honesty = f"honest {name.removeprefix(BYZANTINE_CHOICE)}"
-                chosen = {slot.indices[0] for slot, true in labels.items() if slot.variable == honesty and not true}
-                return replace(effect, over=replace(over, value=sets & {frozenset(chosen)}))
-        return effect
-
-    initial = tuple(map(narrowed, real.initial))
-    return real if initial == real.initial else replace(real, initial=initial)
+def _byzantine_members(labels: dict[Slot, set[object]], process: str) -> list[int]:
+    return [slot.indices[0] for slot, true in labels.items() if slot.variable == f"honest {process}" and not true]
 
 
 def _send_in(evaluated: EvaluatedNote) -> object:

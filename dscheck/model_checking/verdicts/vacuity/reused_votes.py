@@ -20,6 +20,7 @@ from dscheck.model_checking.model.constraints import restricted_rules
 from dscheck.model_checking.model.domains import Set
 from dscheck.model_checking.model.expressions import Literal
 from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.lowering.encodings.byzantine import with_byzantine_choice
 from dscheck.model_checking.model.real_time import EMPTY_ZONE, ZONE
 from dscheck.model_checking.model.system import Parameter, QuorumGuard, Rule, System
 from dscheck.model_checking.semantics.replay import Run
@@ -137,7 +138,8 @@ class _RandomRuns:
         base = layout_of(self._system).base
         flags = (variable for variable in self._system.variables if variable.role == "honest")
         slots = [base[variable.name] + index for variable in flags for index in range(variable.size)]
-        return [state for state in initial_states(self._system)[0] if all(state[slot] for slot in slots)]
+        starts, _ = initial_states(with_byzantine_choice(self._system, lambda _: ()))
+        return [state for state in starts if all(state[slot] for slot in slots)]
 
     def _run(self, start: State, length: int, delivery_weight: int) -> Run:
         weights = [_weight(rule, delivery_weight) for rule in self._system.rules]

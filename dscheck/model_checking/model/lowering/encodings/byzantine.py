@@ -6,7 +6,8 @@ For `signed` and `said`, honest messages are recorded when they are sent, and By
 accepted. Guards that use `signed` are split in `steps.signatures`.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 from itertools import combinations, product
 from math import comb, prod
 
@@ -31,7 +32,7 @@ from dscheck.model_checking.model.expressions import (
 )
 from dscheck.model_checking.model.lowering.context import BOOL, TRUE, Lowering, disjunction, negation
 from dscheck.model_checking.model.range_checks import fit
-from dscheck.model_checking.model.system import BYZANTINE_CHOICE, Variable
+from dscheck.model_checking.model.system import BYZANTINE_CHOICE, System, Variable
 
 MAX_BYZANTINE_CHOICES = 20_000
 """The limit on the values of one kind of message, and on the sets of Byzantine processes. All are enumerated."""
@@ -83,6 +84,23 @@ def choose_byzantine(lowering: Lowering) -> Iterator[Effect]:
     total = lowering.configuration.total
     if total is not None and lowering.configuration.byzantine:
         yield Require(Apply(">=", (remaining_total_budget(lowering, total), Literal(0, Int(0, 0))), BOOL))
+
+
+def with_byzantine_choice(system: System, members_of: Callable[[str], Iterable[int]]) -> System:
+    """Omit the initial states with other Byzantine processes than the given members of each set.
+
+    Listing all initial states may take seconds: up to five of sixteen processes are 6,885 choices.
+    """
+
+    def narrowed(effect: Effect) -> Effect:
+        match effect:
+            case Choose(name, Literal(sets) as over) if name.startswith(BYZANTINE_CHOICE):
+                chosen = frozenset(members_of(name.removeprefix(BYZANTINE_CHOICE)))
+                return replace(effect, over=replace(over, value=sets & {chosen}))
+        return effect
+
+    initial = tuple(map(narrowed, system.initial))
+    return system if initial == system.initial else replace(system, initial=initial)
 
 
 def remaining_total_budget(lowering: Lowering, total: int) -> Expression:
