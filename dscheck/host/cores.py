@@ -12,7 +12,7 @@ def usable_cores() -> int:
 
 
 class Allotment:
-    """The part of the machine that this process may use while it is one of several workers. It changes at any time.
+    """The part of the machine that this process may use beside other workers, or a helper. It changes at any time.
 
     Attributes:
         threads: How many threads may work now, or None outside a worker.
@@ -26,10 +26,26 @@ class Allotment:
         self.has_lacked_core = False
         self.wants_core = False
         self.helper_bytes = 0
+        self._cores_with_helper: int | None = None  # None unless one of them is lent.
 
     def capped(self, threads: int) -> int:
         """Return how many of these threads may work now."""
         return min(threads, self.threads or threads)
+
+    def lend_core(self) -> None:
+        """Leave one core to the helper, until `reclaim_core`."""
+        self._cores_with_helper = usable_cores()
+
+    def reclaim_core(self) -> None:
+        """Undo `lend_core`, if it was called."""
+        self._cores_with_helper = None
+
+    def capped_beside_helper(self, threads: int) -> int:
+        """Like `capped`, but without a lent core. Only work that asks again should use this, since the core returns."""
+        cores = self._cores_with_helper
+        if cores is None:
+            return self.capped(threads)
+        return max(1, min(threads, self.capped(cores) - 1))
 
 
 allotment = Allotment()

@@ -1,11 +1,11 @@
-"""Reading CPU quotas from cgroup v1 and v2."""
+"""Reading CPU quotas from cgroup v1 and v2, and dividing the cores."""
 
 from pathlib import Path
 
 import pytest
 
 from dscheck.host.cgroups import cgroup_cores
-from dscheck.host.cores import usable_cores
+from dscheck.host.cores import Allotment, usable_cores
 
 V2 = {"membership": "0::/user/job\n"}
 V1 = {"membership": "4:cpu,cpuacct:/user/job\n3:memory:/elsewhere\n"}
@@ -34,3 +34,19 @@ def test_quotas(files: dict[str, str], cores: list[int], tmp_path: Path) -> None
 
 def test_core_count_is_at_least_one() -> None:
     assert usable_cores() >= 1
+
+
+@pytest.mark.parametrize(
+    ("cores", "allotted", "wanted", "beside_helper", "afterwards"),
+    [(2, None, 2, 1, 2), (1, None, 1, 1, 1), (8, None, 4, 4, 4), (8, 3, 8, 2, 3), (8, 1, 8, 1, 1)],
+)
+def test_helper_takes_one_core_until_it_is_reclaimed(
+    cores: int, allotted: int | None, wanted: int, beside_helper: int, afterwards: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("dscheck.host.cores.usable_cores", lambda: cores)
+    allotment = Allotment()
+    allotment.threads = allotted
+    allotment.lend_core()
+    assert (allotment.capped_beside_helper(wanted), allotment.capped(wanted)) == (beside_helper, afterwards)
+    allotment.reclaim_core()
+    assert allotment.capped_beside_helper(wanted) == afterwards

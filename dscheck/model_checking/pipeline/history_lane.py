@@ -15,7 +15,7 @@ it seldom wins, so it also starts late.
 
 The exception is a check in which several of many processes may be Byzantine, and no constraint narrows that down. The
 search then has little hope, and may take seconds to list its initial states. So the proof starts immediately,
-and gets a whole core.
+and gets a whole core: the search and its analyses share the others.
 """
 
 import time

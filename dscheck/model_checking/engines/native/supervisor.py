@@ -110,7 +110,7 @@ class Supervisor:
         self.is_analysing = False
         self._is_symmetric = request.symmetry is not None and bool(request.symmetry.sizes)
         self.workers = request.options.workers or usable_cores()
-        self._runs_beside_pacer = self.workers > 1
+        self._runs_beside_pacer = True
         self._observer = request.observer
         self._started = request.start_time
         self._last_report = time.monotonic()
@@ -184,7 +184,7 @@ class Supervisor:
                 if at_pause is not None:
                     at_pause()
                 report = search.report()
-                if self._runs_beside_pacer and allotment.threads != 1:
+                if self._runs_beside_pacer and allotment.capped_beside_helper(self.workers) > 1:
                     search.resume()
                     yield report
                 else:
@@ -193,8 +193,7 @@ class Supervisor:
             status = search.wait(_SLICE)
 
     def _poll(self, search: NativeSearch) -> None:
-        if allotment.threads is not None:
-            search.limit_workers(allotment.threads)
+        search.limit_workers(allotment.capped_beside_helper(self.workers))
         if end := self.check_limits(search):
             raise LimitReached(end)
 

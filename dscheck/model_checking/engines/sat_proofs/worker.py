@@ -28,7 +28,6 @@ from dscheck.host.cores import allotment
 from dscheck.host.cpu_share import CpuShare
 from dscheck.host.interpreter import deep_recursion
 from dscheck.host.memory import resident_bytes
-from dscheck.host.spare_core import SpareCore
 from dscheck.language.analysis import RECURSION_LIMIT
 from dscheck.model_checking.engines.registry import coverage_of_walks
 from dscheck.model_checking.engines.sat_proofs.applicability import Problem
@@ -36,7 +35,6 @@ from dscheck.model_checking.engines.sat_proofs.proof import Proved, Refuted, pro
 from dscheck.model_checking.engines.thresholds import HISTORY_FIRST_SECONDS, HISTORY_WALK_DEPTH, SCOUT_BYTES
 
 _GC_THRESHOLD = 300_000  # Circuits consist of many small objects without cycles.
-_BEHIND_SECONDS = 0.25  # With so much of its share unused, the proof gets a core to itself.
 
 
 class Budget(NamedTuple):
@@ -45,7 +43,8 @@ class Budget(NamedTuple):
     Attributes:
         seconds: Its CPU time.
         share: The part of one core that it gets after `HISTORY_FIRST_SECONDS`, until it has proved the
-            invariants. None stands for a low priority instead.
+            invariants. With a whole core, as it has from then on, the parent searches on one fewer. None stands for a
+            low priority instead.
         own_bytes: Its memory.
         shared_bytes: The memory of both processes together.
     """
@@ -57,11 +56,10 @@ class Budget(NamedTuple):
 
 
 class _Usage(NamedTuple):
-    """The child's CPU seconds and memory so far. It `is_behind` if it has got much less than its share of a core."""
+    """The child's CPU seconds and memory so far."""
 
     seconds: float
     resident_bytes: int
-    is_behind: bool
 
 
 class ProofProcess:
@@ -88,7 +86,6 @@ class ProofProcess:
         self._child: Child | None = None
         self._is_stopped = False
         self._starting = threading.Lock()
-        self._core = SpareCore()
 
     def start(self) -> None:
         """Start the child from another thread, where no interrupt can fall between starting it and recording it."""
@@ -121,7 +118,7 @@ class ProofProcess:
                 self.obstacle = "its process could not be started, or was ended"
         finally:
             allotment.helper_bytes = 0
-            self._core.release()
+            allotment.reclaim_core()
             self.has_ended.set()
 
     def _follow(self, child: Child, job: bytes) -> str:
@@ -129,6 +126,8 @@ class ProofProcess:
         budget = self._budget
         if budget.share is None:
             child.lower_priority()
+        elif budget.share >= 1:
+            allotment.lend_core()
         child.send_bytes(job)
         while True:
             message = child.receive()
@@ -143,14 +142,12 @@ class ProofProcess:
                 case _Usage(_, used) if used > min(budget.own_bytes, budget.shared_bytes - resident_bytes()):
                     self.is_over_budget = True
                     return "it ran out of memory"
-                case _Usage(is_behind=True) if budget.share is not None:
-                    self._core.clear()
-                case _Usage():
-                    self._core.release()
                 case Proved() | Refuted() as result:
                     self.result = result
                     if isinstance(result, Refuted) or result.is_final:
                         return ""
+                    if budget.share is not None:
+                        allotment.lend_core()
 
 
 def work(parent: Channel) -> None:
@@ -163,7 +160,7 @@ def work(parent: Channel) -> None:
             allowance = CpuShare(HISTORY_FIRST_SECONDS, share or 1.0)
             if share is not None and share < 1:
                 allowance.enforce()
-            start_heartbeat(parent, partial(_usage, allowance))
+            start_heartbeat(parent, _usage)
             for result in prove(problem, awaited, walks):
                 parent.send(result)
                 allowance.lift()  # The invariants are decided, so the rest of the work is no longer a gamble.
@@ -173,5 +170,5 @@ def work(parent: Channel) -> None:
         parent.send(f"it failed with an internal error: {problem!r}")
 
 
-def _usage(allowance: CpuShare) -> _Usage:
-    return _Usage(time.process_time(), resident_bytes(), allowance.unused_seconds() > _BEHIND_SECONDS)
+def _usage() -> _Usage:
+    return _Usage(time.process_time(), resident_bytes())

@@ -49,7 +49,8 @@ class Shares:
 
     def _allowance(self, *, is_equal: bool) -> float:
         seconds = self._lane_seconds()
-        with_idle_workers = max(seconds, allotment.capped(self._workers) * min(seconds, self._real_seconds()))
+        workers = allotment.capped_beside_helper(self._workers)
+        with_idle_workers = max(seconds, workers * min(seconds, self._real_seconds()))
         return with_idle_workers if is_equal else SCOUT_SHARE * with_idle_workers
 
     def _real_seconds(self) -> float:

@@ -228,8 +228,9 @@ def test_generated_specs(name, generate, seeds, searches):
     assert has_shared(searches) or all(report.states < 1_000 for _, report in searches)
 
 
-def test_a_worker_of_the_pool_uses_only_its_allotted_threads(searches, monkeypatch):
-    monkeypatch.setattr("dscheck.host.cores.allotment.threads", 1)
+@pytest.mark.parametrize(("limit", "cores"), [("threads", 1), ("_cores_with_helper", 2)], ids=["pool", "helper"])
+def test_search_uses_only_its_allotted_threads(searches, monkeypatch, limit, cores):
+    monkeypatch.setattr(f"dscheck.host.cores.allotment.{limit}", cores)
     assert run_search(request_for(grid(SAFETY), 8, "plain", None)).violations
     assert searches
     assert not has_shared(searches)
