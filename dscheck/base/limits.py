@@ -12,6 +12,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from dataclasses import replace
 from enum import StrEnum
 from math import inf
@@ -76,6 +77,16 @@ class OutOfMemory(LimitReached):
 
     def __init__(self) -> None:
         super().__init__(SearchEnd.MAX_MEMORY)
+
+
+class CutOff(LimitReached):
+    """Other work has decided the check; see `cut_off_when`."""
+
+    def __init__(self) -> None:
+        super().__init__(SearchEnd.CUTOFF)
+
+
+_Reason = type[OutOfTime | OutOfMemory | CutOff]
 
 
 def end_of(interrupt: KeyboardInterrupt) -> SearchEnd:
@@ -173,6 +184,19 @@ def _is_starting_another(thread: int) -> bool:
     return any(creator == thread and created > recently for creator, created in _starting.copy().values())
 
 
+_cutoff_test: ContextVar[Callable[[], bool]] = ContextVar("cutoff test", default=lambda: False)
+
+
+@contextmanager
+def cut_off_when(is_due: Callable[[], bool]) -> Iterator[None]:
+    """Make `is_due` a further limit of each `guarded` block that this thread begins inside. Other threads call it."""
+    token = _cutoff_test.set(is_due)
+    try:
+        yield
+    finally:
+        _cutoff_test.reset(token)
+
+
 @contextmanager
 def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic, *, has_grace: bool = True) -> Iterator[None]:
     """Interrupt this thread when the block exceeds `limits.timeout`, measured by `clock`, or `limits.max_memory`.
@@ -188,9 +212,10 @@ def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic, *, has_
     active = True
     grace = _GRACE_SECONDS if has_grace else 0.0
     end = inf if limits.timeout is None else clock() + limits.timeout + grace
+    is_cut_off = _cutoff_test.get()
 
     def watch() -> None:
-        reason = _wait_for_limit(over, lambda: end - clock(), limits.max_memory)
+        reason = _wait_for_limit(over, lambda: end - clock(), limits.max_memory, is_cut_off)
         while reason is not None:
             with lock:
                 if not active:
@@ -215,8 +240,8 @@ def for_at_most(seconds: float) -> Iterator[None]:
 
 
 def _wait_for_limit(
-    over: threading.Event, seconds_left: Callable[[], float], max_memory: int | None
-) -> type[OutOfTime | OutOfMemory] | None:
+    over: threading.Event, seconds_left: Callable[[], float], max_memory: int | None, is_cut_off: Callable[[], bool]
+) -> _Reason | None:
     """Return the exception for the first limit that is reached, or None once `over` is set."""
     used = resident_bytes()
     if max_memory is None:  # Most blocks end before the first look, and so never read the size of the machine.
@@ -231,12 +256,14 @@ def _wait_for_limit(
             return None
         if seconds_left() <= 0:
             return OutOfTime
+        if is_cut_off():
+            return CutOff
         used = resident_bytes()
         if used > allowed:
             return OutOfMemory
 
 
-def _interrupt(thread: int, reason: type[OutOfTime | OutOfMemory]) -> bool:
+def _interrupt(thread: int, reason: _Reason) -> bool:
     """Raise `reason` in a thread, unless that is unsafe at this moment. Return whether it was sent."""
     import ctypes  # Rarely needed, and slow to import.
 

@@ -161,7 +161,7 @@ def test_many_actions_and_variables(tmp_path):
 def test_a_requested_memory_limit_gets_no_headroom(monkeypatch):
     readings = iter([99 << 20, 100 << 20, 101 << 20])
     monkeypatch.setattr(limits, "resident_bytes", lambda: next(readings))
-    assert limits._wait_for_limit(threading.Event(), lambda: 1000.0, 100 << 20) is limits.OutOfMemory
+    assert limits._wait_for_limit(threading.Event(), lambda: 1000.0, 100 << 20, lambda: False) is limits.OutOfMemory
 
 
 @pytest.mark.usefixtures("at_once")

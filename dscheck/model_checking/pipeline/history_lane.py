@@ -25,7 +25,7 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import Refused
-from dscheck.base.limits import SearchEnd, end_of, guarded, memory_limit
+from dscheck.base.limits import SearchEnd, cut_off_when, end_of, guarded, memory_limit
 from dscheck.base.options import asks_for_histories
 from dscheck.host.cores import allotment, usable_cores
 from dscheck.host.memory import resident_bytes
@@ -81,7 +81,8 @@ class HistoryLane:
             try:
                 if self._is_requested:
                     self._run_alone()
-                result = self._not_searched(SearchEnd.CUTOFF) if self.watch() else search()
+                with cut_off_when(self._has_decided):  # The set-up of a search polls nothing, and may take seconds.
+                    result = self._not_searched(SearchEnd.CUTOFF) if self.watch() else search()
             finally:
                 if self._process is not None:
                     self._process.stop()
@@ -97,9 +98,13 @@ class HistoryLane:
         if self._is_waiting and self._is_due() and self._has_core():
             self._is_waiting = False
             self._start()
+        return SearchEnd.CUTOFF if self._has_decided() else None
+
+    def _has_decided(self) -> bool:
+        """Return whether the proof has ended with a result that ends the search. Any thread may call this."""
         if self._ends_search is None and self._process is not None and self._process.has_ended.is_set():
             self._ends_search = self._decides_check(self._process)
-        return SearchEnd.CUTOFF if self._ends_search else None
+        return bool(self._ends_search)
 
     @property
     def _was_tried(self) -> bool:

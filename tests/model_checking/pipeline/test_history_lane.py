@@ -4,13 +4,14 @@ import math
 import signal
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
 
-from dscheck.base.limits import OutOfTime, SearchEnd
+from dscheck.base.limits import OutOfTime, SearchEnd, guarded
 from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode
 from dscheck.cli.commands import run
 from dscheck.host.child import Child
@@ -125,6 +126,24 @@ def test_proof_ends_a_search_that_would_not_finish(tmp_path, monkeypatch, childr
     monkeypatch.setattr(Child, "lower_priority", lambda _: None)
     result = checked(tmp_path, "large")
     assert (result.met, result.statistics.complete, len(children)) == (True, False, 1)
+
+
+@pytest.mark.parametrize(("name", "met"), [("small", True), ("split", False)])
+def test_proof_ends_a_search_that_polls_nothing(tmp_path, monkeypatch, name, met):
+    def start_without_process(lane):
+        lane._process = Mock(result=result_of_proof(lane._check.system), has_ended=has_ended)
+
+    def set_up(*_arguments, **_options):
+        with guarded(Limits()):
+            has_ended.set()
+            wait_until(lambda: False)
+
+    has_ended = threading.Event()
+    monkeypatch.setattr("dscheck.base.limits._MAX_POLL_SECONDS", 0.002)
+    monkeypatch.setattr("dscheck.model_checking.pipeline.lanes._search", set_up)
+    monkeypatch.setattr(history_lane, "HISTORY_DELAY", 0.0)
+    monkeypatch.setattr(history_lane.HistoryLane, "_start", start_without_process)
+    assert checked(tmp_path, name, verdicts_only=True).met is met
 
 
 @pytest.mark.second_tier
