@@ -44,7 +44,7 @@ def _build_class(declared: type[_Class], **methods: object) -> type[_Class]:
     all_fields = getattr(declared, "__dataclass_fields__", {}) | slots
     for name in ("__dict__", "__weakref__"):
         namespace.pop(name, None)
-    needs_dict = any(isinstance(attribute, cached_property) for attribute in namespace.values())
+    needs_dict = cached_property in map(type, namespace.values())
     namespace["__slots__"] = (*slots, "__dict__") if needs_dict else tuple(slots)
     namespace["__dataclass_fields__"] = all_fields
     # `pprint` and dataclass subclasses read these from anything that `is_dataclass` accepts.

@@ -34,7 +34,7 @@ from dscheck.language.typechecking.declared_types import constants_used, type_co
 from dscheck.language.typechecking.durations import check_declared_durations
 from dscheck.language.typechecking.expressions import infer_expression
 from dscheck.language.typechecking.referenced_specs import load_referenced_specs
-from dscheck.language.typechecking.sorting import with_lambdas_as_keys
+from dscheck.language.typechecking.sort_keys import with_lambdas_as_keys
 from dscheck.language.typechecking.statements import check_body
 from dscheck.language.typechecking.temporal import check_enabled_in_steps
 from dscheck.language.types import Unknown

@@ -12,13 +12,12 @@ from dscheck.language.omitted_features import FIELD_IN_GUARD
 from dscheck.language.restrictions import check_guards_first
 from dscheck.language.scopes import COMPOUND_CONSTANT, PROPERTY, Context, Scope
 from dscheck.language.syntax.traversal import is_temporal, walk
-from dscheck.language.typechecking.bounds import check_bound, check_mean
-from dscheck.language.typechecking.builtin_calls import timer_index_type
 from dscheck.language.typechecking.calls import check_count, expand_with
 from dscheck.language.typechecking.expectations import bind_all, check, check_condition
 from dscheck.language.typechecking.referenced_specs import check_refines
 from dscheck.language.typechecking.statements import check_body, report_unknown_message, timer_owner
 from dscheck.language.typechecking.temporal import check_leads_to, check_temporal_property
+from dscheck.language.typechecking.timers import timer_index_type
 from dscheck.language.types import Int, Map, Set, Type, Unknown
 
 
@@ -195,8 +194,12 @@ def check_properties(ctx: Context) -> None:
 
                 check_linearizable(ctx, node)
             case syntax.Bound():
+                from dscheck.language.typechecking.bounds import check_bound
+
                 check_bound(ctx.at(replace(PROPERTY, kind="bound")), node)
             case syntax.Mean():
+                from dscheck.language.typechecking.bounds import check_mean
+
                 check_mean(ctx.at(replace(PROPERTY, kind="bound")), node)
             case syntax.Progress():
                 check_leads_to(ctx.at(PROPERTY), node)

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator
 from dataclasses import fields, is_dataclass, replace
 from functools import cache
+from operator import attrgetter
 from typing import Any, TypeVar, cast
 
 from dscheck.base.source import Span
@@ -34,6 +35,15 @@ def _field_names(kind: type) -> tuple[str, ...] | None:
     return tuple(field.name for field in fields(kind))[::-1] if is_dataclass(kind) and kind is not Span else None
 
 
+@cache
+def _parts_getter(kind: type) -> Callable[[object], object] | None:
+    """Return a function for the fields of a node except its span: one value, or a tuple. Other classes have None."""
+    if (names := _field_names(kind)) is None:
+        return None
+    parts = [name for name in reversed(names) if name != "span"]
+    return attrgetter(*parts) if parts else lambda _: ()
+
+
 def walk(node: object) -> Iterator[object]:
     """Iterate over `node` and its descendants in preorder, flattening tuples.
 
@@ -43,19 +53,21 @@ def walk(node: object) -> Iterator[object]:
     if cached is None:
         if len(_walk_cache) >= _MAX_CACHED_WALKS:
             _walk_cache.clear()
-        cached = _walk_cache[id(node)] = node, list(_preorder(node))
+        cached = _walk_cache[id(node)] = node, _preorder(node)
     return iter(cached[1])
 
 
-def _preorder(node: object) -> Iterator[object]:
+def _preorder(node: object) -> list[object]:
+    found = []
     stack: list[Any] = [node]
     while stack:
         current = stack.pop()
         if isinstance(current, tuple):
             stack.extend(reversed(current))
-        elif (names := _field_names(current.__class__)) is not None:
-            yield current
-            stack.extend([getattr(current, name) for name in names])
+        elif (parts_of := _parts_getter(current.__class__)) is not None:
+            found.append(current)
+            stack.append(parts_of(current))
+    return found
 
 
 def is_temporal(expression: Expression) -> bool:

@@ -7,7 +7,7 @@ from dscheck.base.diagnostics import Label
 from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS, Builtin
-from dscheck.language.checked import BuiltinMeaning, CounterMeaning, ProcessInfo
+from dscheck.language.checked import BuiltinMeaning, CounterMeaning
 from dscheck.language.named_fields import has_named
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import has_key
@@ -26,8 +26,8 @@ from dscheck.language.typechecking.expectations import (
     report_wrong_type,
     warn_about_merged_values,
 )
-from dscheck.language.typechecking.sorting import infer_best, infer_sorted
 from dscheck.language.typechecking.temporal import check_enabled
+from dscheck.language.typechecking.timers import check_timer_index, report_no_timer
 from dscheck.language.typechecking.type_rules import element_of, join, phrase
 from dscheck.language.types import Bool, Difference, DistinctValues, Id, Int, List, Map, Set, Type, Unknown, Unordered
 
@@ -83,8 +83,12 @@ def infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Typ
         case "get" | "keys" | "values":
             return infer_map_function(ctx, node, expected)
         case "sorted":
+            from dscheck.language.typechecking.sorting import infer_sorted
+
             return infer_sorted(ctx, node)
         case "min" | "max" if has_key(node):
+            from dscheck.language.typechecking.sorting import infer_best
+
             return infer_best(ctx, node, expected)
         case "min" | "max" if isinstance(node.arguments[-1], syntax.NamedArgument):
             return infer_with_default(ctx, node, node.arguments[-1], expected)
@@ -364,43 +368,6 @@ def _enabled(ctx: Context, node: syntax.Call) -> None:
             ctx.findings.error(
                 "DS0428", "`enabled` takes an action of a process", other.span, "not an action", advice=advice
             )
-
-
-def timer_index_type(ctx: Context, process: ProcessInfo, name: syntax.Identifier, index: syntax.Node | None) -> Type:
-    """Return the index type of a timer, and report an error unless it has an index exactly if it is declared so."""
-    declared = process.timers[name.name]
-    if (index is None) != (declared.index is None):
-        if declared.index is None:
-            message, advice = "has no index", f"remove the index, or declare `timer {name.name}[Peer]`"
-        else:
-            message = f"has one entry for each of `{ctx.source.words(declared.index.span)}`, and needs an index"
-            advice = f"write `{name.name}[i]`; a `for` loop or a quantifier covers all entries"
-        related = (Label(declared.name.span, "declared here"),)
-        span = (index or name).span
-        ctx.findings.error("DS0207", f"the timer `{name.name}` {message}", span, "", related=related, advice=advice)
-    return ctx.types.timer_indices.get((process.name, name.name), Unknown())
-
-
-def check_timer_index(
-    ctx: Context, process: ProcessInfo, name: syntax.Identifier, index: syntax.Expression | None
-) -> None:
-    """Check the index with which a statement or `running` names a timer."""
-    wanted = timer_index_type(ctx, process, name, index)
-    if index is not None:
-        check(ctx, index, wanted)
-
-
-def report_no_timer(ctx: Context, name: syntax.Identifier, process: ProcessInfo) -> None:
-    """Report that `process` has no timer called `name`."""
-    ctx.findings.unknown(
-        "DS0207",
-        f"`{process.name}` has no timer `{name.name}`",
-        name.name,
-        name.span,
-        process.timers,
-        related=(Label(process.declaration.name.span, f"`{process.name}` is declared here"),),
-        advice=f"declare it in the process: `timer {name.name}`",
-    )
 
 
 def _report_timer(ctx: Context, name: syntax.Identifier, process: str | None) -> None:

@@ -13,11 +13,10 @@ from dscheck.language.findings import did_you_mean
 from dscheck.language.named_fields import has_named
 from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, located
 from dscheck.language.scopes import COMPOUND_CONSTANT, Context
-from dscheck.language.typechecking.builtin_calls import infer_builtin
 from dscheck.language.typechecking.declared_types import static_type
 from dscheck.language.typechecking.derived_forms import infer_named_fields
 from dscheck.language.typechecking.expectations import check, refuse_compound_constant
-from dscheck.language.typechecking.sorting import KEY
+from dscheck.language.typechecking.sort_keys import KEY
 from dscheck.language.types import Record, Type, Unknown
 
 MAX_CALL_DEPTH = 50
@@ -51,12 +50,18 @@ _COUNT_IN_FLIGHT = (
 )
 
 
+def _infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
+    from dscheck.language.typechecking.builtin_calls import infer_builtin
+
+    return infer_builtin(ctx, node, expected)
+
+
 def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     """Resolve `f(a, b)` and return its type."""
     name = node.function.name
     known = ctx.declarations
     if isinstance(node, syntax.BuiltinCall):
-        return infer_builtin(ctx, node, expected)
+        return _infer_builtin(ctx, node, expected)
     if name in known.compound_constants:
         if not isinstance(node, syntax.ConstantUse):
             _report_unknown(ctx, node)
@@ -84,7 +89,7 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
             ctx.tables.call[id(node)] = RecordMeaning(name)
         return Record(name)
     if name in BUILTINS:
-        return infer_builtin(ctx, node, expected)
+        return _infer_builtin(ctx, node, expected)
     if not report_omitted_feature(ctx, node.function):
         # The advice to call `f` would mislead in `fold(f, 0, l)`.
         infer_arguments(ctx, tuple(one for one in node.arguments if not _names_function(ctx, one)))

@@ -27,7 +27,7 @@ from dscheck.language.typechecking.expectations import as_number, bind_all, infe
 from dscheck.language.typechecking.functions import infer_function_body
 from dscheck.language.typechecking.names import infer_name
 from dscheck.language.typechecking.operators import infer_binary, infer_if_else, infer_unary
-from dscheck.language.typechecking.sorting import KEY, infer_key, refuse_lambda
+from dscheck.language.typechecking.sort_keys import KEY
 from dscheck.language.typechecking.temporal import refuse_temporal
 from dscheck.language.types import Bool, Int, Optional, Time, Tuple, Type, Unknown
 
@@ -121,8 +121,12 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
         case syntax.FunctionBody():
             return infer_function_body(ctx, node, expected)
         case syntax.SortKey():
+            from dscheck.language.typechecking.sorting import infer_key
+
             return infer_key(ctx, node)
         case syntax.Lambda():
+            from dscheck.language.typechecking.sorting import refuse_lambda
+
             return refuse_lambda(ctx, node)
         case _:
             assert_never(node)

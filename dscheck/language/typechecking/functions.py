@@ -8,7 +8,7 @@ from dscheck.language import syntax
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.literal_widening import widen
-from dscheck.language.typechecking.sorting import KEY
+from dscheck.language.typechecking.sort_keys import KEY
 from dscheck.language.typechecking.type_rules import join, phrase
 from dscheck.language.types import Bool, Difference, Optional, Type, Unknown
 

@@ -20,11 +20,12 @@ from dscheck.language.builtins import BUILTINS, METHODS
 from dscheck.language.checked import Tables
 from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context
-from dscheck.language.syntax.traversal import substituted, walk
+from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.comparisons import check_ordered
 from dscheck.language.typechecking.derived_forms import infer_as, refuse_named_argument
 from dscheck.language.typechecking.expectations import as_number, check_condition, check_iterable, unwrapped
 from dscheck.language.typechecking.insertion_order import InsertionOrder, insertion_order, map_listed_by, value_of_local
+from dscheck.language.typechecking.sort_keys import KEY
 from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain, process_within
 from dscheck.language.types import (
     Bool,
@@ -41,46 +42,8 @@ from dscheck.language.types import (
     Vector,
 )
 
-KEY = Tuple(())
-"""The expected type of a key. In a tuple, it unwraps optional items and counts Booleans as numbers."""
-
-_WITH_KEY = frozenset({"sorted", "min", "max"})
-
 _Options = dict[str, syntax.Expression]
 _Directed = Callable[[Callable[[str], syntax.Expression]], syntax.Expression]  # applies `reverse` to a comparison
-
-
-def with_lambdas_as_keys(spec: syntax.Spec) -> syntax.Spec:
-    """Replace each `key = f` or `key = m.get` by a `lambda` that calls it, so that later stages find the call."""
-    if not any(isinstance(node, syntax.NamedArgument) and node.name.name == "key" for node in walk(spec)):
-        return spec
-    functions = {node.name.name for node in walk(spec) if isinstance(node, syntax.Function)}
-    records = {node.name.name for node in walk(spec) if isinstance(node, syntax.RecordType | syntax.Message)}
-    names = {node.name for node in walk(spec) if isinstance(node, syntax.Name | syntax.Identifier)}
-    parameter = "x"
-    while parameter in names:
-        parameter += "_"
-
-    def converted(argument: syntax.Expression) -> syntax.Expression:
-        match argument:
-            case syntax.NamedArgument(syntax.Identifier("key"), syntax.Name(name, span=span)) if (
-                name in functions or name in BUILTINS
-            ):
-                call = syntax.Call(syntax.Identifier(name, span=span), (syntax.Name(parameter),), span=span)
-                return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), call, span=span))
-            case syntax.NamedArgument(syntax.Identifier("key"), syntax.Attribute(_, syntax.Identifier("get")) as get):
-                lookup = syntax.MemberCall(get, (syntax.Name(parameter),), span=get.span)
-                return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), lookup, span=get.span))
-        return substituted(argument, convert)
-
-    def convert(node: object) -> object | None:
-        if isinstance(node, syntax.Call) and node.function.name in _WITH_KEY - records - functions:
-            return replace(node, arguments=tuple(map(converted, node.arguments)))
-        if isinstance(node, syntax.MemberCall) and node.member.name.name == "sort":
-            return replace(node, arguments=tuple(map(converted, node.arguments)))
-        return None
-
-    return substituted(spec, convert)
 
 
 def infer_sorted(ctx: Context, node: syntax.Call) -> Type:

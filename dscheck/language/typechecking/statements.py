@@ -9,7 +9,6 @@ from dscheck.language.checked import ProcessInfo
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.assignments import assigns_ghost, check_assign, is_ghost, refuse_in_crash
-from dscheck.language.typechecking.builtin_calls import check_timer_index, report_no_timer
 from dscheck.language.typechecking.calls import check_arguments, expand, infer_arguments, report_omitted_feature
 from dscheck.language.typechecking.derived_forms import view_as_set
 from dscheck.language.typechecking.durations import check_start_duration
@@ -28,6 +27,7 @@ from dscheck.language.typechecking.local_types import (
     stored_type,
     with_guesses,
 )
+from dscheck.language.typechecking.timers import check_timer_index, report_no_timer
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Id, Int, List, Map, Set, Unknown
 

@@ -43,7 +43,6 @@ from dscheck.model_checking.verdicts.block_results import (
 )
 from dscheck.model_checking.verdicts.check_results import skipped_result, with_resume_command
 from dscheck.model_checking.verdicts.expectations import end_text
-from dscheck.model_checking.verdicts.one_property import decided_by
 from dscheck.model_checking.verdicts.vacuity.detection import ambiguous_settings
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import without_implicit_premises
 from dscheck.model_checking.verdicts.vacuity.initial_goals import InitialGoals
@@ -299,6 +298,8 @@ class SpecFile:
         except KeyboardInterrupt as interrupt:  # The results of earlier checks are still reported.
             result = skipped_result(checked, plan, options, end_text(end_of(interrupt), options.limits), interrupt)
         if options.only_property is not None:
+            from dscheck.model_checking.verdicts.one_property import decided_by
+
             result = decided_by(result, options.only_property)
         ambiguities = (*ambiguous_settings(checked, plan), *unordered_iterations(checked, plan.configuration))
         warnings = (*ambiguities, *result.warnings)

@@ -44,7 +44,6 @@ from dscheck.model_checking.model.lowering.context import (
 )
 from dscheck.model_checking.model.lowering.encodings.byzantine import ghost_signatures
 from dscheck.model_checking.model.lowering.formulas.failure_conditions import never_failing, true_or_failing
-from dscheck.model_checking.model.lowering.formulas.forward_runs import forward_precondition
 from dscheck.model_checking.model.lowering.formulas.paths import NO_PATH, always_runs, avoiding
 from dscheck.model_checking.model.lowering.formulas.preconditions import GuardTooLarge, precondition, within_limit
 from dscheck.model_checking.model.lowering.network.persistent_messages import all_mailboxes
@@ -113,6 +112,8 @@ def _writes_cell(lowering: Lowering, effects: Effects) -> bool:
 def _requirements_hold(lowering: Lowering, effect: Effect) -> Expression:
     with suppress(GuardTooLarge):
         return precondition(lowering, (effect,))
+    from dscheck.model_checking.model.lowering.formulas.forward_runs import forward_precondition
+
     try:
         return forward_precondition(lowering, (effect,))
     except GuardTooLarge:
@@ -192,6 +193,8 @@ class _EffectAnalysis:
             return precondition(self._lowering, silent_paths)
         if not self._affects_verdict:
             return FALSE
+        from dscheck.model_checking.model.lowering.formulas.forward_runs import forward_precondition
+
         with suppress(GuardTooLarge):
             return forward_precondition(self._lowering, silent_paths)
         return FALSE if self._doubts(action, "sends a persistent message", _SHORTER_LOOPS) else TRUE
@@ -449,6 +452,8 @@ def _net_change(
         return rewritten(changed, initial_value)
 
     def forwards() -> Expression:
+        from dscheck.model_checking.model.lowering.formulas.forward_runs import forward_precondition
+
         for name, (names, formula) in placeholders.items():
             placeholders[name] = names, true_or_failing(formula, lowering.unordered)
         # A loss only withholds an effect, and its choice would need sets of frames.

@@ -40,17 +40,10 @@ from dscheck.model_checking.model.lowering.context import (
     negation,
 )
 from dscheck.model_checking.model.lowering.encodings.deadlines import has_expired
-from dscheck.model_checking.model.lowering.formulas.forward_runs import forward_precondition
 from dscheck.model_checking.model.lowering.formulas.preconditions import GuardTooLarge, precondition
 from dscheck.model_checking.model.lowering.network.sending import ONE
 from dscheck.model_checking.model.lowering.scope import LoweringScope, RuleNotes
 from dscheck.model_checking.model.lowering.steps.assumptions import assumed, assumption_guard
-from dscheck.model_checking.model.lowering.steps.signatures import (
-    forging_paths,
-    honest_paths,
-    honestly_signed,
-    needs_signatures,
-)
 from dscheck.model_checking.model.lowering.values.expressions import lower_condition, lower_expression
 from dscheck.model_checking.model.system import FaultVariant, Parameter, Rule, Variable, WrittenGuard
 from dscheck.model_checking.model.timer_entries import Entry, is_running, setting
@@ -178,6 +171,8 @@ def derived_guards(lowering: Lowering, prelude: Effects, body: Effects, span: Sp
 def _guard_of_long_body(lowering: Lowering, effects: Effects, span: Span) -> Expression:
     """Return the exact guard if the check needs it and it is not too large. The body enforces it anyway."""
     if lowering.needs_exact_guards or lowering.uses_enabled:
+        from dscheck.model_checking.model.lowering.formulas.forward_runs import forward_precondition
+
         with suppress(GuardTooLarge):
             return forward_precondition(lowering, effects)
     lowering.inexact_guards.append(span)
@@ -196,6 +191,13 @@ def handler_steps(
         body: Its body, and the torn variant of that.
         sends: The number of messages that the body can send.
     """
+    from dscheck.model_checking.model.lowering.steps.signatures import (
+        forging_paths,
+        honest_paths,
+        honestly_signed,
+        needs_signatures,
+    )
+
     assert head.span is not None
     may_forge = needs_signatures(when, body[0]) and not (lowering.link_format_1 or lowering.is_monotone)
     plain, torn = map(honest_paths, body) if may_forge else body
