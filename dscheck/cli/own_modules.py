@@ -6,6 +6,7 @@ can both find it and validate that bytecode. Whatever is unusual, such as a ZIP 
 Python.
 """
 
+import _imp
 import marshal
 import os
 from collections.abc import Sequence
@@ -77,4 +78,5 @@ class _Loader(SourceFileLoader):
         if not content.startswith(self._header):
             return None
         code: CodeType = marshal.loads(content[len(self._header) :])  # noqa: S302  (as Python's loader would)
-        return code if code.co_filename == self.path else None  # The installation may have been moved.
+        _imp._fix_co_filename(code, self.path)  # The installation may have been moved.
+        return code
