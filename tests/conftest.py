@@ -7,7 +7,7 @@ import re
 import runpy
 import shutil
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from itertools import count
 from pathlib import Path
 
@@ -17,12 +17,17 @@ from hypothesis.internal.conjecture import providers
 
 from dscheck.base import explanation_errors
 from dscheck.host.cache_folder import cache_folder as find_cache_folder
+from dscheck.host.interpreter import gc_paused
 from dscheck.testing.pytest_support.settings import ASSUMPTION
 from tests.support.fixtures.browser import browser, tab  # noqa: F401 - fixtures
-from tests.support.fixtures.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
+from tests.support.fixtures.compilers import cache_folder, fake_compiler, unoptimizing_compiler  # noqa: F401 - fixtures
 from tests.support.fixtures.network_namespaces import isolated_tlc  # noqa: F401 - a fixture
 
-pytest_plugins = ["tests.support.fixtures.shared_compilation", "tests.support.fixtures.tiers"]
+pytest_plugins = [
+    "tests.support.fixtures.brief_reports",
+    "tests.support.fixtures.shared_compilation",
+    "tests.support.fixtures.tiers",
+]
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.
 # `--hypothesis-profile=searching` tries new examples.
@@ -65,10 +70,31 @@ def pytest_sessionstart(session: pytest.Session) -> None:
         raise pytest.UsageError("--require-tlc needs Java, and the path of tla2tools.jar in TLA2TOOLS_JAR")
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Pause the garbage collector, since what is imported and collected lives until the end."""
+    with gc_paused():
+        result = yield
+        gc.freeze()
+    return result
+
+
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Spare the default suite the import of modules that are marked as a whole: they have no test for it."""
     if config.getoption("markexpr") == DEFAULT_SUITE and collection_path.match("test_*.py"):
         return bool(MODULE_TIER.search(collection_path.read_text("utf-8"))) or None
+    return None
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makeitem(collector: pytest.Collector, name: str, obj: object) -> list[pytest.Item] | None:
+    """Likewise spare it the cases of functions that are marked as a whole, unless the command names a function."""
+    config = collector.config
+    is_default_suite = config.getoption("markexpr") == DEFAULT_SUITE
+    if is_default_suite and name.startswith("test_") and not any("::" in argument for argument in config.args):
+        marks = {mark.name for mark in getattr(obj, "pytestmark", ())}
+        if marks & {"second_tier", "slow"}:
+            return []
     return None
 
 

@@ -113,7 +113,7 @@ def test_commands_print_the_output_shown_without_a_clone(tmp_path):
 
 
 @pytest.mark.slow
-def test_commands_work_from_a_fresh_installation(tmp_path):
+def test_commands_work_from_a_fresh_installation(tmp_path, unoptimizing_compiler):
     clone = tmp_path / "clone"
     shutil.copytree(ROOT, clone, ignore=shutil.ignore_patterns(".*", "__pycache__", "build", "dist", "*.so"))
     python = tmp_path / "bin" / "python3"
@@ -123,5 +123,8 @@ def test_commands_work_from_a_fresh_installation(tmp_path):
         **{name: value for name, value in os.environ.items() if not name.startswith(("PYTHON", "PYTEST"))},
         "PATH": f"{python.parent}{os.pathsep}{os.defpath}",
         "DSCHECK_CACHE": str(tmp_path / "cache"),
+        # `.ci/run` has installed an optimised runtime already, and the commands import few of the installed modules.
+        "CC": unoptimizing_compiler,
+        "PIP_COMPILE": "0",
     }
     type_commands(readme_commands(), clone, environment)

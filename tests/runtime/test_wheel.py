@@ -45,27 +45,9 @@ def sources(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder / archive.name.removesuffix(".tar.gz")
 
 
-def unoptimizing_compiler(folders: pytest.TempPathFactory) -> str:
-    """A compiler that does not optimise, and so takes a fifth of the time."""
-    program = folders.mktemp("compiler") / "hasty"
-    program.write_text('#!/bin/sh\nexec cc "$@" -O0\n')
-    program.chmod(0o755)
-    return str(program)
-
-
 @pytest.mark.slow
-def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, tmp_path_factory) -> None:
-    python(
-        sources,
-        "-m",
-        "hatchling",
-        "build",
-        "-t",
-        "wheel",
-        "-d",
-        str(tmp_path),
-        CC=unoptimizing_compiler(tmp_path_factory),
-    )
+def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, unoptimizing_compiler: str) -> None:
+    python(sources, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path), CC=unoptimizing_compiler)
     (wheel,) = tmp_path.iterdir()
     assert "-py3-none-" in wheel.name
     assert not wheel.name.endswith("-any.whl")

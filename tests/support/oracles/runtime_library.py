@@ -14,6 +14,7 @@ from typing import Any, Self
 ROOT = Path(__file__).resolve().parents[3]
 RUNTIME = ROOT / "dscheck" / "runtime" / "c"
 MODELS = ROOT / "tests" / "model_checking" / "engines" / "native" / "models"
+SEARCH_SOURCES = [path for part in ("os", "store", "graph", "search") for path in sorted(RUNTIME.glob(f"{part}/*.c"))]
 WARNINGS = ("-std=c11", "-pthread", "-Wall", "-Wextra", "-Werror")
 
 QUIET = 0x80000000
@@ -143,13 +144,10 @@ def compile_all(commands: Sequence[Sequence[str]]) -> None:
         assert process.returncode == 0, errors
 
 
-def compile_command(output: Path, words: int, *more: str, main: str = "") -> list[str]:
-    """Compile the runtime, the grid, and a program around it if `main` names one."""
-    rooms = ("os", "store", "graph", "search")
-    sources = [path for room in rooms for path in sorted(RUNTIME.glob(f"{room}/*.c"))]
-    sources += [MODELS / "grid.c"] + ([MODELS / main] if main else [])
+def compile_command(output: Path, sources: Sequence[Path], *flags: str) -> list[str]:
+    """Return the command that compiles and links sources. The grid needs `-DWORDS`, the width of its states."""
     folders = ("-I", str(RUNTIME), "-I", str(MODELS))
-    return ["gcc", *WARNINGS, f"-DWORDS={words}", *more, *folders, "-o", str(output), *map(str, sources)]
+    return ["gcc", *WARNINGS, *flags, *folders, "-o", str(output), *map(str, sources)]
 
 
 class Runtime:

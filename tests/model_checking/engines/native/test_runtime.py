@@ -10,8 +10,10 @@ from pathlib import Path
 import pytest
 
 from tests.support.oracles.runtime_library import (
+    MODELS,
     NOWHERE,
     QUIET,
+    SEARCH_SOURCES,
     Copy,
     Failure,
     Group,
@@ -37,7 +39,10 @@ def runtimes(tmp_path_factory: pytest.TempPathFactory) -> dict[int, Runtime]:
     """Libraries by number of words."""
     folder = tmp_path_factory.mktemp("runtime")
     sizes = (1, 3, 5)
-    compile_all([compile_command(folder / f"{n}.so", n, "-shared", "-fPIC", "-fvisibility=hidden") for n in sizes])
+    flags = ("-fPIC", "-fvisibility=hidden")
+    compile_all([compile_command(folder / "search.o", SEARCH_SOURCES, "-r", *flags)])
+    sources = [folder / "search.o", MODELS / "grid.c"]
+    compile_all([compile_command(folder / f"{n}.so", sources, f"-DWORDS={n}", "-shared", *flags) for n in sizes])
     return {words: Runtime(folder / f"{words}.so", words) for words in sizes}
 
 
@@ -393,7 +398,7 @@ def test_parts_of_another_search_are_refused(runtime: Runtime) -> None:
 @pytest.mark.parametrize(("sanitizers", "workers"), [("address,undefined", ["3"]), ("thread", ["2"])])
 def test_sanitizers(tmp_path: Path, sanitizers: str, workers: list[str]) -> None:
     program = tmp_path / "drive"
-    flags = ("-g", f"-fsanitize={sanitizers}", "-fno-sanitize-recover=all")
-    compile_all([compile_command(program, 3, *flags, main="drive.c")])
+    flags = ("-g", f"-fsanitize={sanitizers}", "-fno-sanitize-recover=all", "-DWORDS=3")
+    compile_all([compile_command(program, [*SEARCH_SOURCES, MODELS / "grid.c", MODELS / "drive.c"], *flags)])
     ran = subprocess.run([program, *workers], cwd=tmp_path, capture_output=True, text=True, timeout=300, check=False)
     assert (ran.returncode, ran.stdout) == (0, "fine\n"), ran.stdout + ran.stderr

@@ -67,7 +67,8 @@ THREADED = (
 # Larger cases of functions that also have a small one. They take longer than all the others, so `.ci/run` omits them.
 LARGE = (
     "(slow and not in_ci) or (test_combinations and slow) or (layout_grows and neighbours) or cache_grants"
-    " or many_comparisons"
+    " or many_comparisons or (one_state_per_orbit and 3-60) or (cells_keep and 5-4) or (guided_tables and pbft)"
+    " or (widened_during and compact) or (second_tier and (runs_of_one or complete_levels)) or (share_dead and pbft)"
 )
 
 
@@ -84,7 +85,7 @@ LARGE = (
 def test_the_runtime_is_clean(sanitizers, preloaded, selected, size, tmp_path):
     library = tmp_path / "runtime.so"
     flags = [
-        "-O1",
+        "-O1" if size == LARGE else "-Og",  # -O1 compiles twice as long, which only the large cases repay.
         "-g",
         "-std=c11",
         "-fPIC",
