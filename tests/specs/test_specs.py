@@ -1,6 +1,6 @@
 """Tests that every shipped spec meets its expectations, with exactly the recorded state counts.
 
-To record a new check, run `pytest tests/specs -m "not slow" -k NAME --update-golden`.
+To record a new check, run `pytest tests/specs -m "" -k NAME --update-golden`.
 """
 
 import json
@@ -29,8 +29,8 @@ CHECKS = [
     for check, _ in pipeline.check_names(SPECS / f"{name}.dsc")
     if (name, check) not in BLOCKS
 ]
-SMALL = 150  # state limit for the slow reference engine
-LARGE = 30_000  # larger checks run only with `-m slow`
+SMALL = 150  # Checks of up to this many states are in the second tier, and suit the slow reference engine.
+LARGE = 30_000  # Checks of this many states or more are always slow.
 
 # Published message costs, as (spec, check, bound).
 MESSAGE_COSTS = [
@@ -64,8 +64,16 @@ def write_rows(name: str, table: Mapping[str, Any]) -> None:
 
 
 def tier_of(name: str, check: str) -> list[pytest.MarkDecorator]:
-    """Return the marker for the size of a check. One without a record is not slow, so that it is reported."""
-    return [pytest.mark.slow] if LARGE <= states_on_record(name, check) < math.inf else []
+    """Mark a check as slow, unless it is small, or the smallest of its spec that has its outcome.
+
+    A check without a record is not slow, so that it is reported.
+    """
+    table = rows(name)
+    if check not in table or table[check]["states"] <= SMALL:
+        return []
+    alike = [other for other in table if table[other]["outcome"] == table[check]["outcome"]]
+    is_smallest = check == min(alike, key=lambda other: table[other]["states"])
+    return [] if is_smallest and table[check]["states"] < LARGE else [pytest.mark.slow]
 
 
 @pytest.mark.parametrize(("name", "check"), [pytest.param(*check, marks=tier_of(*check)) for check in CHECKS])
