@@ -111,6 +111,18 @@ def test_second_fault_may_come_at_any_time_of_a_slow_start(simulation):
     assert 0.5 < max(waits) < 2.05
 
 
+@pytest.mark.parametrize("start_up", [0.1, 2])
+def test_last_restart_of_each_node_meets_a_fault_of_another(simulation, start_up):
+    faults = {"kinds": ["restart", "pause"], "count": 24, "max_down": 2, "length": "1s", "after": []}
+    _, injected = simulation([f"sleep {start_up}; ready; works"] * 3, faults).perform()
+    last_restarts = {fault.victim: fault for fault in injected if fault.is_restart}
+    pauses = [fault for fault in injected if not fault.is_restart]
+    assert (len(injected), len(last_restarts)) == (24, 3)
+    for restart in last_restarts.values():
+        ready = restart.end + start_up
+        assert any(pause.start < ready < pause.end - 0.4 for pause in pauses)
+
+
 @pytest.mark.parametrize(
     ("node", "outcome", "violated"),
     [

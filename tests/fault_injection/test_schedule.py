@@ -45,6 +45,16 @@ def test_faults_that_may_overlap_are_kept_apart_only_in_even_seeds(settings):
     assert [last.verifies_before for _, last in plans] == [False, True] * 2
 
 
+def test_disturbed_recoveries_keep_the_kinds_and_take_turns(settings):
+    victims = ""
+    for seed in range(1, 5):
+        plan = plan_faults(replace(settings, kinds=TEMPORARY, max_down=2), seed)
+        assert sorted(fault.kind.name for fault in plan) == sorted(kinds_of(settings, seed, kinds=TEMPORARY))
+        victims += "".join(fault.victims[0] for fault in plan if fault.awaits_recovery)
+        assert kinds_of(settings, seed, max_down=2)[-1] == "kill"
+    assert victims == "1231"
+
+
 def test_first_kill_of_each_victim_may_hit_the_start_of_the_work(settings):
     plans = [plan_faults(replace(settings, count=1), seed) for seed in range(1, 7)]
     assert [kill.verifies_before for (kill,) in plans] == [False] * 3 + [True] * 3

@@ -128,7 +128,7 @@ class Injector:
         `verified_before` is only recorded; see `InjectedFault`.
         """
         longest_wait = self._settings.longest + self._config.patience
-        if fault.kind.hits_all or not self._wait(self._has_room, longest_wait):
+        if fault.kind.hits_all or fault.awaits_recovery or not self._wait(self._has_room, longest_wait):
             self.recover()
         if self._has_fixed_victim(fault):
             self._wait(lambda: not self._will_be_free(self._aimed(fault).victims[0]), longest_wait)
@@ -239,13 +239,14 @@ class Injector:
     def _await_overlap(self, overlap: Overlap, previous: _Injection) -> None:
         """Wait for a moment of the previous fault or its recovery. A start is expected to take as long as the last."""
         hit = previous.hit
+        start = 0.0
         duration = hit.seconds or 0
-        offset = overlap.share * duration
         if overlap.is_in_recovery:
-            recovery = _RECOVERY_LENGTH * self._settings.length
+            start = duration
+            duration = _RECOVERY_LENGTH * self._settings.length
             if hit.kind.restarts:
-                recovery = self._cluster.startup_seconds.get(hit.victims[0], recovery)
-            offset = duration + overlap.share * recovery
+                duration = self._cluster.startup_seconds.get(hit.victims[0], duration)
+        offset = start + max(0, overlap.share * duration - overlap.lead)
         elapsed = (self._cluster.log.now() - previous.line.time) / MICROSECONDS
         self._wait(lambda: False, offset - elapsed)
 

@@ -23,6 +23,8 @@ name their victim by its `rank`, in which the leader is first, or their moment b
 
 - The leader gets a third of the temporary faults, and the `kill` of seed 1. Later seeds kill the other nodes in turn.
 - With `max_down` above 1, every second fault begins during the previous one, or while its victim recovers.
+- A node that recovers wrongly is usually repaired by its next restart. So such a plan, unless it has a `kill`, ends
+  with *disturbed recoveries*: each victim in turn is restarted, and another node has a fault while it becomes ready.
 - Three faults in four wait for a trigger, for at most `gap`. After two such timeouts, they stop waiting until the line
   appears again. A scripted fault waits for `patience`, and then begins with a warning.
 - The first fault lets the program settle, except under seeds 3, 7, 11 and so on, which hit its start-up.
@@ -46,15 +48,21 @@ _SEEDS_PER_EARLY_START = 4
 _EARLY_SEED = 3  # It is among the three of a sweep.
 _LEADER_SHARE = 1 / 3
 _RECOVERY_SHARE = 0.5  # of the overlapping faults
+_FAULTS_PER_DISTURBED_RECOVERY = 8  # Each takes two, so three quarters of a plan stay as they were drawn.
 _Item = TypeVar("_Item")
 
 
 @record
 class Overlap:
-    """When a fault begins: after a `share`, from 0 to below 1, of the previous fault or of its victim's recovery."""
+    """When a fault begins: after a `share`, from 0 to 1, of the previous fault or of its victim's recovery.
+
+    Attributes:
+        lead: it begins so many seconds earlier, but not before that fault or recovery does.
+    """
 
     is_in_recovery: bool
     share: float
+    lead: float = 0
 
 
 @record
@@ -73,6 +81,7 @@ class PlannedFault:
         rank: if a leader is known, the position of the victim in the list of the leader and then the run file's other
             `victims`. It is None if the leader plays no role.
         overlap: if not None, this is its moment, in place of `delay` and `trigger`.
+        awaits_recovery: it begins only when all nodes have recovered from the earlier faults.
     """
 
     kind: Kind
@@ -84,6 +93,7 @@ class PlannedFault:
     verifies_before: bool = False
     rank: int | None = None
     overlap: Overlap | None = None
+    awaits_recovery: bool = False
 
 
 def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) -> list[PlannedFault]:
@@ -97,12 +107,16 @@ def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) ->
         can_rest: the log can be verified between the faults; see `RunConfig.can_rest`.
     """
     plan = _scripted(settings, seed) if settings.script else _random(settings, seed, can_rest=can_rest)
+    has_pairs = settings.max_down > 1 and not settings.script
+    ending: list[PlannedFault] = []
+    if has_pairs:
+        plan, ending = _split_off_recoveries(plan, settings, seed)
     is_unbroken = (settings.script or settings.max_down > 1) and seed % 2 == 1
     if not is_unbroken:
         for position in _interim_positions(plan, seed):
             plan[position] = replace(plan[position], verifies_before=True)
-    if settings.max_down > 1 and not settings.script:
-        return _in_pairs(plan, seed)
+    if has_pairs:
+        return [*_in_pairs(plan, seed), *ending]
     return plan
 
 
@@ -162,6 +176,31 @@ def _with_victims(
         else:
             aimed.append(replace(fault, rank=0) if random.random() < _LEADER_SHARE else fault)
     return aimed
+
+
+def _split_off_recoveries(
+    plan: list[PlannedFault], settings: FaultSettings, seed: int
+) -> tuple[list[PlannedFault], list[PlannedFault]]:
+    """Turn some faults of a plan into disturbed recoveries. Return the other faults, and then these.
+
+    Each kind keeps its number of faults. If there are too few for all victims, consecutive seeds take turns.
+    """
+    if len(settings.victims) < 2 or any(fault.seconds is None for fault in plan):
+        return plan, []
+    restarts = [fault for fault in plan if fault.kind.restarts and not fault.kind.hits_all]
+    disturbances = [fault for fault in plan if not fault.kind.restarts]
+    count = len(plan) // _FAULTS_PER_DISTURBED_RECOVERY
+    victims = _rotated(settings.victims, (seed - 1) * count)[:count]
+    # A node turns to its peers when it has loaded its code and its files, so just before or after it is ready.
+    around_readiness = Overlap(is_in_recovery=True, share=1, lead=settings.length / 2)
+    others = list(plan)
+    ending = []
+    for victim, restart, disturbance in zip(victims, restarts, disturbances, strict=False):
+        others.remove(restart)
+        others.remove(disturbance)
+        ending.append(replace(restart, delay=0, trigger=None, victims=(victim,), rank=None, awaits_recovery=True))
+        ending.append(replace(disturbance, trigger=None, seconds=settings.length, rank=0, overlap=around_readiness))
+    return others, ending
 
 
 def _in_pairs(plan: list[PlannedFault], seed: int) -> list[PlannedFault]:
