@@ -4,6 +4,8 @@
 
 The store has one node, which is restarted twelve times. With the bug it keeps nothing on disk, so the first restart
 loses acknowledged writes. Its client is a Python class, since commands would hide the CPU time of dscheck in their own.
+The CPU time is that of the main process, which verifies the history, and of its fork server. It omits the process that
+performs the run, the clients and the store, since the kernel discards the times of a child that nobody waits for.
 The versions take turns with the same seeds. Each run has a private network.
 """
 

@@ -16,6 +16,7 @@ starts, `Verifier.templates` tries the options on an empty log, so that mistakes
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from time import process_time
@@ -67,8 +68,11 @@ class Verifier:
     """
 
     def __init__(self, parse: Callable[[Sequence[str]], VerifyOptions]) -> None:
-        self._parse = parse
+        self._parse_once = cache(parse)  # Parsing takes as long as verifying a short log.
         self._tried: set[tuple[str, ...]] = set()
+
+    def _parse(self, arguments: Sequence[str]) -> VerifyOptions:
+        return self._parse_once(tuple(arguments))
 
     def templates(self, arguments: Sequence[str], *, has_trace: bool) -> tuple[Template, ...]:
         """Validate the options and the files that they name, and return the line patterns of the rule file.

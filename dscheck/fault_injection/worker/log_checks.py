@@ -15,6 +15,7 @@ program writes is not, since its lines may be buffered.
 """
 
 from dataclasses import replace
+from math import inf
 
 from dscheck.fault_injection.channel import CommandChannel
 from dscheck.fault_injection.config.workload import DRIVER, HISTORY_NAME
@@ -44,12 +45,16 @@ class LogChecks:
         workload = job.config.workload
         # A set or a queue shows a loss only in its final reads.
         self._checks_early = workload is None or WORKLOADS[workload.kind].reads_during_faults
-        self._pace = Pace(run_clock.true_monotonic())
+        self._pace = Pace(inf)  # No check is due before `begin`.
         self._request_time = 0.0
         self._cost_of_copies = 0.0
         self._is_pending = False
         self._checked_lines = 0
         self._latest = VerifyRequest()
+
+    def begin(self) -> None:
+        """Schedule the early checks from now on. While the processes start, there is little to check."""
+        self._pace = Pace(run_clock.true_monotonic())
 
     def has_found_violation(self) -> bool:
         """Start an early check if one is due, and return whether one has found an irreparable violation.

@@ -3,7 +3,7 @@
 Each check reads everything from the start, so checks at a fixed rate would take quadratic time, and slow down the
 program under test. Two rules prevent that:
 
-- The pauses grow with the run, so all checks together cost a few times as much as the last.
+- Each pause is as long as the program has worked so far, so all checks together read twice as much as the last.
 - The checks take at most a fifth of the run's time. After a slow one, the next waits until the run has earned it.
 
 Times are in seconds of real time. The cost of a check is its CPU time, since on a busy machine it mostly waits.
@@ -11,12 +11,11 @@ Times are in seconds of real time. The cost of a check is its CPU time, since on
 
 _SHARE = 1 / 5  # of the run's time
 _MIN_PAUSE = 1.0
-_PAUSE_SHARE = 3 / 4  # of the time so far
 _MIN_LIMIT = 1.0  # A shorter limit would stop the first check while it loads its modules.
 
 
 class Pace:
-    """The schedule of the checks of a run that has begun at `start_time`."""
+    """The schedule of the checks of a run whose program has begun to work at `start_time`."""
 
     def __init__(self, start_time: float) -> None:
         self._start_time = start_time
@@ -36,7 +35,7 @@ class Pace:
         """Note a check that has ended."""
         self._last_cost = cost
         self._spent += cost
-        self._next_time = start_time + max(_MIN_PAUSE, _PAUSE_SHARE * (start_time - self._start_time))
+        self._next_time = start_time + max(_MIN_PAUSE, start_time - self._start_time)
 
     def _allowance(self, now: float) -> float:
         """Return the longest check after which all checks have taken their share. The run goes on meanwhile."""

@@ -124,6 +124,7 @@ class Run:
         if config.workload or not config.trace:
             cluster.while_waiting = self._watch
         self._start_processes()
+        self._checks.begin()
         self._checks_early = True
         plan = plan_faults(config.faults, self._job.seed, can_rest=config.can_rest)
         has_built_in_fault = any(fault.kind.name not in config.faults.commands for fault in plan)
