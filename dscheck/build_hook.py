@@ -22,9 +22,10 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 sys.path.insert(0, str(Path(__file__).parents[1]))  # The build environment has only hatchling and lark.
 
 from dscheck.language.grammar.table_file import put_tables_into_package
-from dscheck.runtime.cache import build, build_and_load, library_key
+from dscheck.runtime.cache import build, build_and_load
 from dscheck.runtime.compiler import find_compilers, zig_compiler
 from dscheck.runtime.errors import CompilerProblem
+from dscheck.runtime.libraries import library_key
 from dscheck.runtime.recipes import RUNTIME, Recipe, runtime_recipe, texts, wall_clock_recipe
 
 _ROOT = Path(__file__).parents[1]

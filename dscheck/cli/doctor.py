@@ -20,6 +20,7 @@ from dscheck.runtime import cache
 from dscheck.runtime.compiler import find_compilers, version_line
 from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.folder import cache_location
+from dscheck.runtime.libraries import packaged
 from dscheck.runtime.recipes import runtime_recipe
 
 LIBRARIES = (
@@ -64,7 +65,7 @@ def findings() -> list[tuple[str, str]]:
         ("compiler", _compiler()),
         ("cache", _cache()),
         ("native code", _native_code()),
-        ("search", "in the package" if cache.packaged(runtime_recipe()) else "compiled when it is first needed"),
+        ("search", "in the package" if packaged(runtime_recipe()) else "compiled when it is first needed"),
         ("terminal", f"TERM={os.environ.get('TERM', '')}, colour {'on' if wants_colour(sys.stdout) else 'off'}"),
     ]
     return details + [(name, _installed(name)) for name in LIBRARIES]

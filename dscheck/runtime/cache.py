@@ -1,8 +1,4 @@
-"""Loads a shared library from the package or the cache, and compiles it if it is in neither.
-
-A library's file name contains a digest of its sources and a digest of its own bytes. Several processes can therefore
-share the cache, and an outdated or truncated file is never loaded.
-"""
+"""Loads a shared library from the package or the cache, and compiles it if it is in neither."""
 
 import ctypes
 import os
@@ -12,8 +8,6 @@ import sys
 import time
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import lru_cache
-from hashlib import blake2b
 from math import inf
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -22,14 +16,14 @@ from dscheck.host.files import is_private
 from dscheck.runtime.compiler import Compiler, find_compilers, run_compiler
 from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.folder import cache_location
-from dscheck.runtime.recipes import FORMAT, RUNTIME, Recipe
+from dscheck.runtime.libraries import file_stem, library_key, packaged
+from dscheck.runtime.recipes import Recipe
 
 MAX_BYTES = 200 * 10**6
 MAX_FILES = 500
 MIN_AGE_SECONDS = 24 * 3600.0  # A newer file is never evicted, because a process may be about to load it.
 _TOUCH_INTERVAL_SECONDS = 3600.0  # Touching a library invalidates the record of `last_used`, so it is done rarely.
 _EVICTED_SUFFIXES = (".so", ".dll", ".text", ".widths", ".known")
-_PACKAGED = RUNTIME
 
 # The messages of failed builds, by folder, compiler and key. Without them, every check would run the compiler again.
 _failures: dict[tuple[Path, Compiler, str], str] = {}
@@ -57,21 +51,11 @@ def load_library(recipe: Recipe, seconds: float | None = None) -> ctypes.CDLL:
     return library
 
 
-def packaged(recipe: Recipe) -> ctypes.CDLL | None:
-    """Load the library that was installed with the package, if it matches the recipe and this machine."""
-    key = library_key(recipe)
-    for path in _PACKAGED.glob(f"{key}-*"):
-        with suppress(OSError):
-            if path.stem == _file_stem(key, path):
-                return ctypes.CDLL(str(path))
-    return None
-
-
 def _load_cached(folder: Path, key: str) -> ctypes.CDLL | None:
     """Load a library from the cache, deleting damaged copies."""
     for path in folder.glob(f"{key}-*"):
         with suppress(OSError):
-            if is_private(path) and path.stem == _file_stem(key, path):  # A damaged file can crash the loader.
+            if is_private(path) and path.stem == file_stem(key, path):  # A damaged file can crash the loader.
                 library = ctypes.CDLL(str(path))
                 if time.time() - path.stat().st_mtime > _TOUCH_INTERVAL_SECONDS:
                     with suppress(OSError):
@@ -80,17 +64,6 @@ def _load_cached(folder: Path, key: str) -> ctypes.CDLL | None:
         with suppress(OSError):
             path.unlink()
     return None
-
-
-@lru_cache(maxsize=8)
-def library_key(recipe: Recipe, toolchain: str = "") -> str:
-    """Return the prefix of a library's file name. `toolchain` is empty for a library in the package."""
-    inputs = repr((FORMAT, recipe.sources, recipe.headers, recipe.flags, toolchain))
-    return f"{recipe.name}-{blake2b(inputs.encode(), digest_size=16).hexdigest()}"
-
-
-def _file_stem(key: str, library: Path) -> str:
-    return f"{key}-{blake2b(library.read_bytes(), digest_size=8).hexdigest()}"
 
 
 # --- building ---------------------------------------------------------------------------------------------------------
@@ -127,7 +100,7 @@ def build(recipe: Recipe, compiler: Compiler, key: str, folder: Path, seconds: f
         with TemporaryDirectory(prefix="work-", dir=folder, ignore_cleanup_errors=True) as work:
             library = _compile(recipe, compiler, Path(work), seconds)
             library.chmod(0o700)
-            target = folder / (_file_stem(key, library) + library.suffix)
+            target = folder / (file_stem(key, library) + library.suffix)
             try:
                 library.replace(target)
             except PermissionError:  # Windows cannot replace an identical library that another process has loaded.

@@ -27,11 +27,20 @@ def load_runtime(seconds: float | None = None) -> ctypes.CDLL:
     """
     library = load_last_used()
     if library is None:
-        from dscheck.runtime.cache import load_library
-
-        library = load_library(runtime_recipe(), seconds)
+        library = _find_or_compile(seconds)
         remember_library(library._name)
     return library
+
+
+def _find_or_compile(seconds: float | None) -> ctypes.CDLL:
+    from dscheck.runtime.libraries import packaged
+
+    recipe = runtime_recipe()
+    if library := packaged(recipe):
+        return library
+    from dscheck.runtime.cache import load_library  # What it needs to run a compiler is slow to import.
+
+    return load_library(recipe, seconds)
 
 
 def load_last_used() -> ctypes.CDLL | None:

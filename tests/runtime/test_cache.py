@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.host.cache_folder import made_cache_folder
-from dscheck.runtime import cache
+from dscheck.runtime import cache, libraries
 from dscheck.runtime import folder as places
 from dscheck.runtime.cache import load_library, trim
 from dscheck.runtime.compiler import find_compilers
@@ -271,11 +271,11 @@ class TestThePackage:
     def package(self, tmp_path, monkeypatch):
         folder = tmp_path / "package"
         folder.mkdir()
-        monkeypatch.setattr(cache, "_PACKAGED", folder)
+        monkeypatch.setattr(libraries, "_PACKAGED", folder)
         return folder
 
     def test_a_matching_packaged_library_needs_no_compiler(self, package, cache_folder, monkeypatch):
-        cache.build(recipe(), find_compilers()[0], cache.library_key(recipe()), package)
+        cache.build(recipe(), find_compilers()[0], libraries.library_key(recipe()), package)
         monkeypatch.setenv("CC", "no-such-cc")
         assert load_library(recipe()).answer() == 70
         for other in (recipe(value=8), recipe(flags=(*FLAGS, "-DX")), recipe(header="int part(void); /* changed */\n")):
@@ -284,7 +284,7 @@ class TestThePackage:
         assert not cache_folder.exists()
 
     def test_a_truncated_library_is_not_loaded(self, package, cache_folder):
-        made = cache.build(small(4), find_compilers()[0], cache.library_key(small(4)), package)
+        made = cache.build(small(4), find_compilers()[0], libraries.library_key(small(4)), package)
         whole = made.read_bytes()
         made.unlink()  # the process still has the old file loaded
         made.write_bytes(whole[: len(whole) // 2])
