@@ -232,6 +232,13 @@ def verify(
 ) -> TraceReport:
     """Run the trace checks on logs, histories or recorded events.
 
+    This function and `check` may be called from several threads simultaneously. Concurrent calls share the limits on
+    memory and on the solver's CPU time, which measure the whole process. They do not use z3's global context or replace
+    your signal handlers. During some phases they pause the garbage collector and raise the recursion limit.
+
+    To interrupt a blocked read at its timeout, `verify` borrows `SIGALRM` if it is unused. Outside the main thread, and
+    on Windows, it stops only when the read returns.
+
     >>> import dscheck
     >>> report = dscheck.verify("server.jsonl", spec="lock.dsc")  # doctest: +SKIP
     >>> print(report)                                            # doctest: +SKIP
