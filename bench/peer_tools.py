@@ -6,7 +6,7 @@ import os
 import re
 import shutil
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -87,14 +87,14 @@ def _selection(row: Row) -> list[str]:
     return ["--check", "liveness", *settings] if row.is_liveness else settings
 
 
-def dscheck() -> Tool:
-    """dscheck with one thread, no reductions and an empty cache."""
+def dscheck(name: str = "dscheck", command: Sequence[str | Path] = (sys.executable, "-m", "dscheck")) -> Tool:
+    """An installation of dscheck with one thread, no reductions and an empty cache."""
 
     def prepare(row: Row, folder: Path) -> Ready:
         _copied(row.folder / f"{row.model}.dsc", row, "dscheck", folder / "model.dsc")
         options = ["--format", "json", "--engine", "native", "--reduce", "none", "--workers", "1", *_selection(row)]
         environment = {"XDG_CACHE_HOME": str(folder / "cache"), "DSCHECK_CACHE": str(folder / "cache" / "dscheck")}
-        return Ready([sys.executable, "-m", "dscheck", "check", "model.dsc", *options], environment=environment)
+        return Ready([*command, "check", "model.dsc", *options], environment=environment)
 
     def answer(cost: Cost) -> Answer:
         try:
@@ -103,7 +103,7 @@ def dscheck() -> Tool:
             raise ProgramFailed(cost.end()) from wrong
         return Answer(check["states"], check["transitions"], check["outcome"] == "violated")
 
-    return Tool("dscheck", None, prepare, answer)
+    return Tool(name, None, prepare, answer)
 
 
 # --- SPIN ----------------------------------------------------------------------------------------
