@@ -25,13 +25,18 @@ SLOW_IMPORTS = {
     "dscheck.model_checking.engines.probabilistic", "dscheck.model_checking.engines.reductions.partial_order",
     "dscheck.model_checking.schedules", "dscheck.model_checking.timing",
     "dscheck.model_checking.verdicts.counterexamples", "dscheck.report.diagrams",
+    "dscheck.language.typechecking.sorting", "dscheck.model_checking.verdicts.one_property",
+    "dscheck.model_checking.engines.native.product", "dscheck.model_checking.model.lowering.encodings.deadlines",
+    "dscheck.model_checking.model.lowering.formulas.forward_runs", "dscheck.results.sweep", "dscheck.run_results",
+    "dscheck.traces",
 }  # fmt: skip
 # Nor must verifying a short log import these. It does need numpy, in which events are stored at every length.
 SLOW_IMPORTS_OF_LOGS = {
     "difflib", "hashlib", "importlib.metadata", "lark", "msgspec", "networkx", "numpy.ma", "numpy.random", "rich",
     "subprocess", "tempfile", "z3",
     "dscheck.conformance", "dscheck.language.syntax", "dscheck.model_checking", "dscheck.report.diagrams",
-    "dscheck.traces.rules",
+    "dscheck.report.text.as_text", "dscheck.results.sweep", "dscheck.run_results",
+    "dscheck.traces.checks.windows.histories", "dscheck.traces.rules",
 }  # fmt: skip
 
 
@@ -172,20 +177,23 @@ def test_a_light_start_loads_nothing_heavy(arguments: list[str]) -> None:
 
 
 @pytest.mark.second_tier
-def test_checking_a_spec_loads_nothing_heavy() -> None:
+@pytest.mark.parametrize("form", ["text", "json"])
+def test_checking_a_spec_loads_nothing_heavy(form: str) -> None:
+    command = ["-m", "dscheck", "check", "specs/centralized_lock.dsc", "--check", "two", "--format", form]
     for _ in range(2):  # The first run may have to build the parse tables and the runtime.
-        loaded = modules_loaded_by(["-m", "dscheck", "check", "specs/centralized_lock.dsc", "--check", "two"])
+        loaded = modules_loaded_by(command)
     assert "dscheck.language.grammar.shift_reduce" in loaded
     assert "dscheck.clocks" not in loaded, "its dataclasses would cost each run as much as all records together"
     assert not loaded & SLOW_IMPORTS
 
 
 @pytest.mark.second_tier
-def test_verifying_a_short_log_loads_nothing_heavy(tmp_path: Path) -> None:
+@pytest.mark.parametrize("form", ["text", "json"])
+def test_verifying_a_short_log_loads_nothing_heavy(tmp_path: Path, form: str) -> None:
     uses = [("a", "acquired"), ("a", "released"), ("b", "acquired"), ("b", "released")]
     records = [{"time": at, "node": node, "event": f"lock_{use}", "lock": "x"} for at, (node, use) in enumerate(uses)]
     log = tmp_path / "locks.log"
     log.write_text("".join(f"{json.dumps(record)}\n" for record in records), "utf-8")
-    loaded = modules_loaded_by(["-m", "dscheck", "verify", str(log)])
+    loaded = modules_loaded_by(["-m", "dscheck", "verify", str(log), "--format", form])
     assert "dscheck.traces.exclusion.checker" in loaded
     assert not loaded & SLOW_IMPORTS_OF_LOGS

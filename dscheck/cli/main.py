@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import NoReturn
 
 from dscheck.cli import main_process
-from dscheck.cli.own_modules import OwnModuleFinder
+from dscheck.cli.source_finder import SourceFinder
 from dscheck.host.terminal import command_line_arguments
 from dscheck.report.text import columns
 
@@ -19,7 +19,7 @@ _GC_THRESHOLD = 300_000
 def main() -> None:
     """Run the command line and exit."""
     gc.set_threshold(_GC_THRESHOLD)
-    sys.meta_path.insert(0, OwnModuleFinder())
+    sys.meta_path.insert(0, SourceFinder())
     main_process.is_own = True
     with suppress(OSError):  # stdout is not a terminal.
         columns.WIDTH = max(columns.MIN_WIDTH, min(columns.WIDTH, os.get_terminal_size(1).columns or columns.WIDTH))

@@ -9,7 +9,6 @@ from dscheck.language.typechecking.attributes import field_type
 from dscheck.language.typechecking.collections import entry_type
 from dscheck.language.typechecking.expectations import check, report_mismatch, unwrapped
 from dscheck.language.typechecking.functions import refuse_effect
-from dscheck.language.typechecking.local_types import learn_from
 from dscheck.language.typechecking.names import WORDS
 from dscheck.language.typechecking.operators import combine
 from dscheck.language.typechecking.type_rules import fits, plain
@@ -23,6 +22,8 @@ def check_assign(ctx: Context, node: syntax.Assign) -> None:
     local = ctx.locals.get(node.root.name)
     ctx = ctx.for_value(node.value)
     if local is not None and local.declaration is not None:
+        from dscheck.language.typechecking.local_types import learn_from
+
         learn_from(ctx, node, local.declaration)
         _check_value(ctx, node, Label(local.span, f"`{node.root.name}` is declared here"))
         return

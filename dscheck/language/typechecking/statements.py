@@ -20,13 +20,6 @@ from dscheck.language.typechecking.expectations import (
     report_wrong_type,
 )
 from dscheck.language.typechecking.functions import FUNCTION_STATEMENTS, check_return, refuse_effect
-from dscheck.language.typechecking.local_types import (
-    is_guessed,
-    local_type,
-    report_missing_type,
-    stored_type,
-    with_guesses,
-)
 from dscheck.language.typechecking.timers import check_timer_index, report_no_timer
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Id, Int, List, Map, Set, Unknown
@@ -53,6 +46,8 @@ def check_block(ctx: Context, block: syntax.Block) -> None:
             refuse_effect(ctx, statement.span, f"contain `{ctx.source.slice(statement.span).split()[0]}`")
             continue
         if isinstance(statement, syntax.LocalVariable):
+            from dscheck.language.typechecking.local_types import is_guessed, local_type, stored_type, with_guesses
+
             if is_guessed(statement):
                 ctx = with_guesses(ctx, block[position:])
             a_type = local_type(ctx.for_value(statement.value), statement)
@@ -73,6 +68,8 @@ def check_block(ctx: Context, block: syntax.Block) -> None:
             what = "a local" if syntax.is_plain(statement) else "a value named by `let`"
             ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement.value)], what)
     for before, local in untyped:
+        from dscheck.language.typechecking.local_types import report_missing_type
+
         report_missing_type(before, local)
 
 

@@ -14,7 +14,6 @@ from dscheck.traces.checks import CONFORMANCE, mutual_exclusion, single_leader
 from dscheck.traces.checks.evidence import unless_confused
 from dscheck.traces.checks.replayed_times import unless_check_is_replayed
 from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
-from dscheck.traces.checks.windows.histories import with_missing_halves
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact, Trace
@@ -117,6 +116,8 @@ def with_cut_operations(finding: TraceFinding, case: Case) -> TraceFinding:
     """Allow for the operations of which a service log, or a trace with gaps, has only one half."""
     if not (is_service_log(case.trace) or case.trace.header.gaps):
         return finding
+    from dscheck.traces.checks.windows.histories import with_missing_halves
+
     return with_missing_halves(finding, case.repeat, case.trace, case.options)
 
 

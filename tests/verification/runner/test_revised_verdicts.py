@@ -206,7 +206,7 @@ def test_durations_depend_on_the_times_of_a_cached_test(monkeypatch, check, outc
 
 
 def test_only_the_operations_of_a_service_log_are_completed(monkeypatch):
-    monkeypatch.setattr(cases, "with_missing_halves", lambda *_: ACCEPTED)
+    monkeypatch.setattr("dscheck.traces.checks.windows.histories.with_missing_halves", lambda *_: ACCEPTED)
     assert cases.with_cut_operations(REJECTED, Mock(trace=trace_in("a write 1"))) == REJECTED
 
 

@@ -29,7 +29,6 @@ from dscheck.model_checking.engines.native.ffi import (
 )
 from dscheck.model_checking.engines.native.library import NativeSearch
 from dscheck.model_checking.engines.native.model import NativeModel
-from dscheck.model_checking.engines.native.product import MarkedGraph
 from dscheck.model_checking.engines.native.queries import progress_formulas
 from dscheck.model_checking.model.values import show
 from dscheck.model_checking.search.obligation_numbers import ObligationNumbers, ObligationSets, with_exit
@@ -37,6 +36,7 @@ from dscheck.model_checking.search.queries import LivenessQuery
 from dscheck.model_checking.semantics.fairness import KeyedObligation
 
 if TYPE_CHECKING:
+    from dscheck.model_checking.engines.native.product import MarkedGraph
     from dscheck.model_checking.engines.native.symmetric_liveness import EdgePermutations
 
 _CHECK_INTERVAL = 4096  # Lists decoded between checks of the limits.
@@ -153,8 +153,10 @@ class FairnessTables:
             _pointer(array("I", images), ctypes.c_uint32),
         )
 
-    def marked_graph(self, query: LivenessQuery) -> MarkedGraph:
+    def marked_graph(self, query: LivenessQuery) -> "MarkedGraph":
         """Return the graph for the product with the automaton of a general formula."""
+        from dscheck.model_checking.engines.native.product import MarkedGraph
+
         assert self.permutations is None, "symmetry does not preserve general formulas"
         right, left, *atoms = (self._column([number]) for number in query.recorded)
         distinct_sets, set_of_mark = self._distinct_sets

@@ -20,7 +20,6 @@ from dscheck.model_checking.engines.native.ffi import LASSO_LOST, LassoStruct, S
 from dscheck.model_checking.engines.native.findings import FindingNumbers
 from dscheck.model_checking.engines.native.library import NativeSearch
 from dscheck.model_checking.engines.native.model import NativeModel
-from dscheck.model_checking.engines.native.product import ProductSearch
 from dscheck.model_checking.engines.native.reconstruction import ScheduleBuilder
 from dscheck.model_checking.engines.native.supervisor import Supervisor
 from dscheck.model_checking.engines.request import Request
@@ -142,6 +141,8 @@ class LivenessChecker:
         if (formula := instances[0].formula) is None:
             find, cancel = partial(self.search.lasso, *tables.query(instances, images)), self.search.cancel_lasso
         else:
+            from dscheck.model_checking.engines.native.product import ProductSearch
+
             product = ProductSearch(self.search, tables.marked_graph(instances[0]), formula)
             find, cancel = product.run, product.cancel
         status, lasso = self._follow(find, cancel)

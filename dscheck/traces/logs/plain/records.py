@@ -1,7 +1,6 @@
 """Reads the records of a file that may be a plain trace, without interpreting them."""
 
 import json
-import re
 from collections.abc import Callable, Collection, Iterable, Iterator
 from itertools import takewhile
 from typing import Any, NamedTuple
@@ -28,7 +27,7 @@ from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 SAMPLE = 1000  # records of each file that are all read. Of the others, only those of a new shape are.
 _MAX_DEPTH = 2
 _MAX_SHAPES = 20_000
-_NUMBERS = re.compile(rb"[0-9][\w.:-]*+")  # what follows a digit within a number, a date or an id
+_NUMBERS = lazy_pattern(rb"[0-9][\w.:-]*+")  # what follows a digit within a number, a date or an id
 _BARE_KEY = lazy_pattern(r"@?[A-Za-z_][\w-]*")
 _CONTAINERS = {"native": "log", "log": "log", "ndjson": "log", "json": "json", "csv": "csv"}
 _CONTAINERS |= {name: name for name in EXPORTS}

@@ -48,11 +48,7 @@ from dscheck.traces.logs.syntax.json_documents import document_lines
 from dscheck.traces.logs.syntax.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
-    NO_MESSAGE,
-    LineReader,
-    has_custom_fields,
-)
+from dscheck.traces.logs.syntax.service_logs.log_envelopes import NO_MESSAGE, LineReader, has_custom_fields
 from dscheck.traces.logs.syntax.service_logs.log_lines import (
     CONTAINER,
     STATED_TEXT,

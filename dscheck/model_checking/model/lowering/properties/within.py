@@ -22,13 +22,14 @@ from dscheck.model_checking.model.domains import Enum, Record, element_of
 from dscheck.model_checking.model.effects import Effects, If
 from dscheck.model_checking.model.expressions import Apply, Bound, Literal, Quantified, Read
 from dscheck.model_checking.model.lowering.context import BOOL, Lowering, conjunction, negation
-from dscheck.model_checking.model.lowering.encodings.deadlines import Deadlines, number
 from dscheck.model_checking.model.lowering.properties.liveness import liveness_property, parameter_values
 from dscheck.model_checking.model.real_time import OVERDUE, Operation
 from dscheck.model_checking.model.system import Property, TimeLimit
 
 if TYPE_CHECKING:
     from fractions import Fraction
+
+    from dscheck.model_checking.model.lowering.encodings.deadlines import Deadlines
 
 
 def observed(lowering: Lowering) -> dict[str, syntax.Progress]:
@@ -63,8 +64,10 @@ def within_property(lowering: Lowering, item: syntax.Progress) -> Property:
     return replace(leads_to, condition=condition, text=text, instances=(), origin=TimeLimit(leads_to.instances))
 
 
-def observe(lowering: Lowering, deadlines: Deadlines, ticks: "Fraction") -> Iterator[If]:
+def observe(lowering: Lowering, deadlines: "Deadlines", ticks: "Fraction") -> Iterator[If]:
     """Yield the effects that start and stop the deadlines at the end of a step."""
+    from dscheck.model_checking.model.lowering.encodings.deadlines import number
+
     durations = lowering.configuration.durations
     margin = 0 if durations.offsets else 1
     for name, item in observed(lowering).items():
@@ -80,7 +83,7 @@ def observe(lowering: Lowering, deadlines: Deadlines, ticks: "Fraction") -> Iter
             yield If(instance.right, (stop,), (If(conjunction(instance.left, is_new), (start,), ()),))
 
 
-def commit_noting_overdue(lowering: Lowering, deadlines: Deadlines) -> Effects:
+def commit_noting_overdue(lowering: Lowering, deadlines: "Deadlines") -> Effects:
     """Return the effects that update the zone, find the overdue instances in it, and remove their deadlines."""
     keys = [
         deadlines.key(key_kind(name), *values)

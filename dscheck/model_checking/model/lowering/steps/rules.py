@@ -39,7 +39,6 @@ from dscheck.model_checking.model.lowering.context import (
     disjunction,
     negation,
 )
-from dscheck.model_checking.model.lowering.encodings.deadlines import has_expired
 from dscheck.model_checking.model.lowering.formulas.preconditions import GuardTooLarge, precondition
 from dscheck.model_checking.model.lowering.network.sending import ONE
 from dscheck.model_checking.model.lowering.scope import LoweringScope, RuleNotes
@@ -307,6 +306,8 @@ def _due(lowering: Lowering, info: ProcessInfo, timer: syntax.Timer) -> Expressi
 def runs_somewhere(lowering: Lowering, process: str, timer: str) -> Expression:
     """Return the formula that the timer is running, or its timeout waits, at some process that is up."""
     # No spec can write this name.
+    from dscheck.model_checking.model.lowering.encodings.deadlines import has_expired
+
     who = Bound("p·", lowering.id_domain(process))
     variable = lowering.variables[f"{process}.{timer}"]
     indices = [index_parameter(variable, "i·")] if isinstance(variable.domain, Set) else []

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from graphlib import CycleError, TopologicalSorter
+from typing import TYPE_CHECKING
 
 from dscheck.base.property_kinds import Method
 from dscheck.language import syntax
@@ -10,12 +11,14 @@ from dscheck.model_checking.model.domains import Id, Record, Set
 from dscheck.model_checking.model.effects import LetIn, Note
 from dscheck.model_checking.model.expressions import Apply, Bound, Literal
 from dscheck.model_checking.model.lowering.context import TRUE, Lowering
-from dscheck.model_checking.model.lowering.encodings.deadlines import Deadlines, timer_kind
 from dscheck.model_checking.model.lowering.network.sending import channels, message_domain
 from dscheck.model_checking.model.lowering.properties.within import observed, observer_kinds
 from dscheck.model_checking.model.lowering.steps.assumptions import assumed
 from dscheck.model_checking.model.system import Rule
 from dscheck.model_checking.model.timer_entries import entry_of, is_running
+
+if TYPE_CHECKING:
+    from dscheck.model_checking.model.lowering.encodings.deadlines import Deadlines
 
 _UNSUPPORTED = {
     # A class has a path to the goal if some of its valuations has, so it can hide a trap.
@@ -88,11 +91,13 @@ def _handlers_of_sends(rule: Rule) -> Iterator[str]:
                 yield from (f"`on {kind}` of {end.process}" for end in ends if isinstance(end, Id))
 
 
-def deadlines_of(lowering: Lowering) -> Deadlines | None:
+def deadlines_of(lowering: Lowering) -> "Deadlines | None":
     """Return the keys and variables that the system needs for real time, or None if nothing depends on it."""
     durations = lowering.configuration.durations
     if not (durations.restricts_runs or observed(lowering)):
         return None
+    from dscheck.model_checking.model.lowering.encodings.deadlines import Deadlines, timer_kind
+
     ids = lowering.id_domain
     kinds = []
     for process, timer in durations.timers:

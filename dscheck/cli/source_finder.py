@@ -1,9 +1,9 @@
-"""Imports dscheck's own modules by a short route. A small command needs hundreds, and this saves a tenth of its time.
+"""Imports source files by a short route. A small command needs hundreds, and this saves a tenth of its time.
 
 For each module, Python asks three finders, lists a folder, tests several suffixes, and derives the path of the cached
-bytecode twice. Each module of dscheck is `NAME.py` or `NAME/__init__.py` in the folder of its package, so one `stat`
-can both find it and validate that bytecode. Whatever is unusual, such as a ZIP archive or stale bytecode, is left to
-Python.
+bytecode twice. Nearly all our modules are `NAME.py` or `NAME/__init__.py` in the folder of their package, so one
+`stat` can both find a module and validate its bytecode. Whatever else occurs, such as an extension, a ZIP archive or
+stale bytecode, is left to Python.
 """
 
 import _imp
@@ -17,15 +17,17 @@ from io import FileIO
 from struct import pack
 from types import CodeType, ModuleType
 
+# Each module of these that has a source file is that file: none has a compiled extension of the same name.
+_PACKAGES = ("dscheck.", "click.", "numpy.")
 _FIELD_MASK = 0xFFFF_FFFF  # Each field of the header has 32 bits.
 
 
-class OwnModuleFinder:
-    """An entry of `sys.meta_path` for the modules in dscheck's packages."""
+class SourceFinder:
+    """An entry of `sys.meta_path` for the modules within `_PACKAGES`."""
 
     def find_spec(self, name: str, path: Sequence[str] | None, _: ModuleType | None = None, /) -> ModuleSpec | None:
         """Return the spec of a module whose package is in the folder `path[0]`."""
-        if not (path and name.startswith("dscheck.")):
+        if not (path and name.startswith(_PACKAGES)):
             return None
         stem = name.rpartition(".")[2]
         if spec := _spec_of_file(name, path[0], stem):
@@ -78,5 +80,6 @@ class _Loader(SourceFileLoader):
         if not content.startswith(self._header):
             return None
         code: CodeType = marshal.loads(content[len(self._header) :])  # noqa: S302  (as Python's loader would)
-        _imp._fix_co_filename(code, self.path)  # The installation may have been moved.
+        # The installation may have been moved.
+        _imp._fix_co_filename(code, self.path)  # type: ignore[attr-defined]
         return code

@@ -8,7 +8,7 @@ from importlib.util import module_from_spec
 import pytest
 
 import dscheck
-from dscheck.cli.own_modules import OwnModuleFinder
+from dscheck.cli.source_finder import SourceFinder
 
 
 @pytest.fixture
@@ -23,7 +23,7 @@ def source(tmp_path):
 
 
 def imported(folder):
-    spec = OwnModuleFinder().find_spec("dscheck.sample", [str(folder)])
+    spec = SourceFinder().find_spec("dscheck.sample", [str(folder)])
     module = module_from_spec(spec)
     spec.loader.exec_module(module)
     return module
@@ -31,14 +31,14 @@ def imported(folder):
 
 @pytest.mark.parametrize("name", ["dscheck.version", "dscheck.cli"])
 def test_spec_equals_that_of_python(name):
-    own, standard = (finder.find_spec(name, dscheck.__path__) for finder in (OwnModuleFinder(), PathFinder))
+    own, standard = (finder.find_spec(name, dscheck.__path__) for finder in (SourceFinder(), PathFinder))
     for attribute in ("name", "origin", "cached", "parent", "has_location", "submodule_search_locations"):
         assert getattr(own, attribute) == getattr(standard, attribute)
 
 
 @pytest.mark.parametrize("name", ["dscheck.missing", "other.version"])
 def test_other_names_are_left_to_python(name):
-    assert OwnModuleFinder().find_spec(name, dscheck.__path__) is None
+    assert SourceFinder().find_spec(name, dscheck.__path__) is None
 
 
 def test_current_bytecode_needs_no_other_loader(source, monkeypatch):
