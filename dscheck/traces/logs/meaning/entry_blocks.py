@@ -5,7 +5,7 @@ block.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import filterfalse
 from typing import Any
 
@@ -189,17 +189,21 @@ class RecordBlock(EntryBlock):
         return [member(self._records[at], name) for at in indices]
 
 
-def marked_lines(block: LineBlock, lines: Sequence[str]) -> list[int]:
-    """Return the indices of the lines with escapes that change their text, or with a report of lost lines."""
+def marked_lines(block: LineBlock, lines: Sequence[str], marks: Iterable[str] = _MARKS, escape: str = "") -> list[int]:
+    r"""Return the indices of the lines with one of some marks, or with a report of lost lines.
+
+    Args:
+        escape: may hide where a word of such a report begins, as in Docker's `WARN\t12 lines dropped`.
+    """
     marked = []
-    for mark in _MARKS:
+    for mark in marks:
         if ord(mark[0]) in block.data and mark.encode() in block.data:  # A single byte is found much faster.
             marked += [at for at, line in enumerate(lines) if mark in line]
     lower = block.data.lower()
     for word in LOSS_WORDS:
         if word.encode() in lower:
-            numbered = enumerate(map(str.lower, lines))
-            marked += [at for at, line in numbered if word in line and reports_lost_lines(line)]
+            candidates = [(at, line) for at, line in enumerate(map(str.lower, lines)) if word in line]
+            marked += [at for at, line in candidates if (escape and escape in line) or reports_lost_lines(line)]
     return marked
 
 

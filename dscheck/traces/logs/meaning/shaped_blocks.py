@@ -1,19 +1,18 @@
 """A block of entries in any layout, whose columns are cut from the lines by the plans of their shapes."""
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from itertools import repeat
 from typing import Any
 
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.logs.meaning.detection.writers import Writer
-from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
+from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, marked_lines
 from dscheck.traces.logs.meaning.entry_parts import corrected_times, stands_alone
 from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, WRITER, ShapePlan
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.service_logs.log_lines import STACK_PHRASES, TIME
 from dscheck.traces.logs.syntax.shapes import Shape
-from dscheck.traces.logs.syntax.signals import LOSS_WORDS, reports_lost_lines
 
 _Cut = Callable[[ShapePlan, Shape], Sequence[Any]]  # gives a value for each line of a shape
 
@@ -122,17 +121,9 @@ class ShapedBlock(EntryBlock):
         return self._column(indices, cut)
 
 
-def about_other_lines(block: LineBlock, lines: Sequence[str]) -> Iterator[int]:
-    """Yield the lines whose free text may report lost or repeated lines, or belong to a stack trace."""
-    for phrase in ("message repeated", *STACK_PHRASES):
-        if phrase.encode() in block.data:
-            yield from (at for at, line in enumerate(lines) if phrase in line)
-    lower = block.data.lower()
-    for word in LOSS_WORDS:
-        if word.encode() in lower:
-            # An escape hides where a word begins, as in Docker's `WARN\t12 lines dropped`.
-            numbered = enumerate(map(str.lower, lines))
-            yield from (at for at, line in numbered if word in line and ("\\" in line or reports_lost_lines(line)))
+def about_other_lines(block: LineBlock, lines: Sequence[str]) -> list[int]:
+    """Return the lines whose free text may report lost or repeated lines, or belong to a stack trace."""
+    return marked_lines(block, lines, ("message repeated", *STACK_PHRASES), escape="\\")
 
 
 def _texts(plan: ShapePlan, shape: Shape) -> list[str]:

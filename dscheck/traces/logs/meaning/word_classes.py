@@ -3,7 +3,6 @@
 They serve the draft of `--word`, and keep the template miner from merging different verbs. No verdict rests on them.
 """
 
-import re
 from functools import lru_cache
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -67,6 +66,7 @@ _TABLE = {
     FILLER: "the a an is as it its has number no info debug warn warning error trace",
 }
 VERBS = frozenset({ENTER, EXIT, TAKE, GIVE, SEND, RECEIVE, CRASH, STEP_DOWN, CHIEF, MEMBER})  # They tell events apart.
+_PATTERNS = {name: lazy_pattern("|".join(words.split()).replace("*", r"\w*")) for name, words in _TABLE.items()}
 _WORD = lazy_pattern(r"[A-Z]+s?(?![a-z])|[A-Z]?[a-z]+|[^\W\d_A-Za-z]+")
 _TOPIC = lazy_pattern(
     r"(?i)critical|\bcs\b|lock|mutex|lea[ds]|coordinator|master|primary|lamport|crash|sen[dt]|rec[ev]"
@@ -78,15 +78,10 @@ def split_words(text: str) -> list[str]:
     return [word.lower() for word in _WORD.findall(text)]
 
 
-@lru_cache(maxsize=1)
-def _patterns() -> dict[str, re.Pattern[str]]:
-    return {name: re.compile("|".join(words.split()).replace("*", r"\w*")) for name, words in _TABLE.items()}
-
-
 @lru_cache(maxsize=10_000)
 def classes_of(word: str) -> frozenset[str]:
     """Return the classes of a word in lower case."""
-    return frozenset(name for name, pattern in _patterns().items() if pattern.fullmatch(word))
+    return frozenset(name for name, pattern in _PATTERNS.items() if pattern.fullmatch(word))
 
 
 def classes_in(text: str) -> frozenset[str]:

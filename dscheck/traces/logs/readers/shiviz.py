@@ -17,7 +17,7 @@ from typing import Any
 
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, no_event, shortened
-from dscheck.traces.events.event import Event, Fact, FileOrigins, OrderKind, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Fact, FileOrigins, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.header_fields import header_of, omitted_node_notes
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.logs.meaning.guards import Spellings
@@ -35,7 +35,7 @@ from dscheck.traces.logs.syntax.json_text import parse, parse_object, repeated_k
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, TextRecord
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
-from dscheck.traces.logs.syntax.times.time_bases import Timing, timing_of
+from dscheck.traces.logs.syntax.times.time_bases import timing_of
 from dscheck.traces.wording.facts import with_facts
 
 NAME = "shiviz"
@@ -136,25 +136,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             _skip(part, line, between, last_line)
         else:
             name = f"{source.name} ({title})" if title else source.name
-            timing = reader.timing(events)
-            ordered, order_facts = reader.in_order(timing.events, options.order)
-            declared = mapping.header(reader.header or TraceHeader()).nodes
-            named, assumed = with_names(ordered, declared, source.name, among_others=options.run.among_others)
-            header = reader.header or replace(header_of(named, options.order or "per-node"), unit=timing.unit)
-            header = mapping.header(header, order=options.order)
-            header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
-            assumed = (*assumed, *omitted_node_notes(declared, header.nodes))
-            if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
-                header = replace(header, gaps=True)
-                assumed = (*assumed, _FIRST_EVENTS_MISSING)
-            notes = (*reader.builder.unread(), *timing.notes, *assumed)
-            trace = Trace(
-                name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
-            )
-            edges = FileOrigins(numbered=reader.builder.numbered_nodes, file_names=reader.file_names)
-            trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
-            trace = with_facts(trace, *timing.facts, *order_facts)
-            traces.append(reader.skipped.attach_to(trace))
+            traces.append(reader.trace(events, name, why, is_appended=appended))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
     for problem in mapping_doubts(mapping):
@@ -223,10 +205,9 @@ class _Execution:
     def __init__(self, file: str, mapping: FieldMapping, options: ReadOptions, last_line: int) -> None:
         self.file = file
         self.last_line = last_line
-        self.skip = options.unmatched != "refuse"  # skipping is ShiViz's own behaviour
+        self._options = options
         self.mapping = mapping
         self._file_node = node_of_file(file, options.run.files) if FILE in mapping.source_paths else ""
-        self.file_names = ((file, self._file_node, True),) if self._file_node else ()
         self.builder = EventBuilder(times=options.times)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
@@ -250,7 +231,7 @@ class _Execution:
         left = text[start:end]
         if not left or left.isspace():
             return
-        if not self.skip:
+        if self._options.unmatched == "refuse":  # By default it is skipped, as in ShiViz.
             line += left.count("\n", 0, len(left) - len(left.lstrip()))
             raise TraceError(
                 Place(self.file, line),
@@ -311,15 +292,30 @@ class _Execution:
             self.skipped.doubt(line, f"gives {shortened(key)} two values", Cause.AMBIGUOUS)
         return members
 
-    def timing(self, events: Sequence[Event]) -> Timing:
-        """Interpret the timestamps, in the unit of the header if there is one."""
-        unit = self.mapping.unit or (None if self.header is None else self.header.unit)
-        timing = timing_of(events, self.builder.times, unit, errors_in_ns=self.mapping.has_errors_in_ns)
-        return replace(timing, bases={node: base for node, base in timing.bases.items() if base != TimeBase()})
+    def trace(self, events: Sequence[Event], name: str, why: str, *, is_appended: bool) -> Trace:
+        """Return the trace of the events. An embedded header gives their unit and order, as in a native file."""
+        mapping, options, embedded = self.mapping, self._options, self.header
+        unit = mapping.unit or (None if embedded is None else embedded.unit)
+        timing = timing_of(events, self.builder.times, unit, errors_in_ns=mapping.has_errors_in_ns)
+        ordered = timing.events
+        order_facts: tuple[Fact, ...] = ()
+        if embedded is not None:
+            order = mapping.header(embedded, order=options.order).order
+            ordered, order_facts = in_order_of_time(ordered, self.builder, replace(embedded, order=order))
+        declared = mapping.header(embedded or TraceHeader()).nodes
+        named, assumed = with_names(ordered, declared, self.file, among_others=options.run.among_others)
 
-    def in_order(self, events: Sequence[Event], order: OrderKind | None) -> tuple[Sequence[Event], tuple[Fact, ...]]:
-        """Order the events under an embedded header like those of a native file. Return them with facts."""
-        if self.header is None:
-            return events, ()
-        header = replace(self.header, order=self.mapping.header(self.header, order=order).order)
-        return in_order_of_time(events, self.builder, header)
+        header = embedded or replace(header_of(named, options.order or "per-node"), unit=timing.unit)
+        header = mapping.header(header, order=options.order)
+        header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
+        notes = (*self.builder.unread(), *timing.notes, *assumed, *omitted_node_notes(declared, header.nodes))
+        if is_appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
+            header = replace(header, gaps=True)
+            notes = (*notes, _FIRST_EVENTS_MISSING)
+
+        bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
+        trace = Trace(name, NAME, why, header, named, notes, time_bases=bases, spellings=self.spellings.first)
+        file_names = ((self.file, self._file_node, True),) if self._file_node else ()
+        edges = FileOrigins(numbered=self.builder.numbered_nodes, file_names=file_names)
+        trace = replace(trace, has_header=embedded is not None, edges=edges, declared_nodes=declared)
+        return self.skipped.attach_to(with_facts(trace, *timing.facts, *order_facts))

@@ -158,7 +158,7 @@ class Drafter:
         if {Meaning.ACQUIRE, Meaning.RELEASE} <= {one.meaning for one in found if word.SECTION in one.kind.classes}:
             found = [one for one in found if word.SECTION in one.kind.classes or one.meaning is Meaning.CRASH]
         for one in found:
-            if one.meaning is not Meaning.CRASH and (lock := slots.lock_slot(one.kind, ())):
+            if one.meaning is not Meaning.CRASH and (lock := slots.lock_slot(one.kind)):
                 one.captures["lock"] = lock
         has_nodes = [self._with_node(one) for one in found]
         found = [one for one, has_node in zip(found, has_nodes, strict=True) if has_node or not any(has_nodes)]

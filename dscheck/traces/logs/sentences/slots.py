@@ -77,20 +77,20 @@ def _as_number(slot: Slot) -> Slot:
     return slot._replace(values=[value.removeprefix(prefix) for value in slot.values], prefix=prefix)
 
 
-def labelled_slot(kind: Kind, label: str, taken: Collection[Slot] = ()) -> Slot | None:
+def labelled_slot(kind: Kind, label: str) -> Slot | None:
     """Return the first hole that directly follows a word of a class, as that of a term or a group does."""
-    slots = (slot for slot in kind.slots if slot.token and slot not in taken and slot.is_labelled(label))
+    slots = (slot for slot in kind.slots if slot.token and slot.is_labelled(label))
     return next((slot for slot in slots if label != word.TERM or _is_number(slot)), None)
 
 
-def lock_slot(kind: Kind, taken: Collection[Slot]) -> Slot | None:
+def lock_slot(kind: Kind) -> Slot | None:
     """Return the hole that names a lock. One with a new value each time is a token, or a time."""
     for slot in kind.slots:
         follows_lock = slot.is_labelled(word.LOCK) or (
             slot.label[-1:] in (["on"], ["for"]) and word.LOCK in kind.classes
         )
         is_token = len(set(slot.values)) == len(slot.values) > 2 or resembles_time(slot.values[0])
-        if slot.token and slot not in taken and follows_lock and not is_token:
+        if slot.token and follows_lock and not is_token:
             return slot
     return None
 

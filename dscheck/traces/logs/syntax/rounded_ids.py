@@ -4,7 +4,7 @@ Spreadsheets save a long integer as `1.23457E+15`, and so does pandas in a colum
 ordinary float, so it is read as a value, and doubted only where telling two of them apart could change a verdict.
 """
 
-from collections.abc import Collection, Hashable, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import replace
 
@@ -41,28 +41,20 @@ class RoundedIds:
         """Add the doubts to the trace that was read from the rows."""
         if not self._cells:
             return trace
-        doubts = [self._merged_messages(trace)]
+        sends = ((event.msg, event.place) for event in trace.events if event.kind == "send")
+        doubts = [self._merged_ids(Subject.MESSAGES, sends)]
         with suppress(HistoryError):  # The checks report it.
             history = history_of(trace.events)
-            doubts.append(self._merged_keys(history) or self._merged_values(history))
+            updates = ((one.key, one.invoked) for one in history if one.function.lower() not in READ)
+            doubts.append(self._merged_ids(Subject.OPERATIONS, updates) or self._merged_values(history))
         return replace(trace, unparsed=(*trace.unparsed, *filter(None, doubts)))
 
-    def _merged_messages(self, trace: Trace) -> Doubt | None:
-        first_sent: dict[Hashable, Place] = {}
-        for event in trace.events:
-            if event.kind == "send" and event.msg in self._cells:
-                first = first_sent.setdefault(event.msg, event.place)
-                if first != event.place:
-                    return self._doubt(IdentityDoubt, Subject.MESSAGES, event.msg, first, event.place)
-        return None
-
-    def _merged_keys(self, history: OperationTable) -> Doubt | None:
-        first_updated: dict[Hashable, Place] = {}
-        for operation in history:
-            if operation.key in self._cells and operation.function.lower() not in READ:
-                first = first_updated.setdefault(operation.key, operation.invoked)
-                if first != operation.invoked:
-                    return self._doubt(IdentityDoubt, Subject.OPERATIONS, operation.key, first, operation.invoked)
+    def _merged_ids(self, subject: Subject, uses: Iterable[tuple[Hashable, Place]]) -> Doubt | None:
+        """Doubt an id that is used in two places: by two sends of a message, or two updates of a key."""
+        first_used: dict[Hashable, Place] = {}
+        for value, place in uses:
+            if value in self._cells and (first := first_used.setdefault(value, place)) != place:
+                return self._doubt(IdentityDoubt, subject, value, first, place)
         return None
 
     def _merged_values(self, history: OperationTable) -> Doubt | None:

@@ -171,11 +171,6 @@ class Rule:
         value = self.outcome(of, node)
         return ABSENT if value.__class__ is Dropped else value
 
-    def has_value(self, of: Mapping[str, Any], node: str) -> bool:
-        """Return whether the rule gives its field a value for a record."""
-        value = self.value(of, node)
-        return value is not ABSENT and value is not None
-
     def outcome(self, of: Mapping[str, Any], node: str) -> Any:
         """Like `value`, but return what the rule can make nothing of as a `Dropped`."""
         value = self.source(of, node)

@@ -36,6 +36,7 @@ from dscheck.traces.logs.meaning.detection.node_keys import SHARED_KEYS
 from dscheck.traces.logs.meaning.detection.writers import naming_keys
 from dscheck.traces.logs.meaning.entry_parts import corrected_times
 from dscheck.traces.logs.meaning.inner_lines import HOST_OBJECTS
+from dscheck.traces.logs.meaning.mapping.expressions import ABSENT
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.rules import Rule
 from dscheck.traces.logs.meaning.node_logs import process_id
@@ -242,7 +243,7 @@ def _deciding_rule(field: str, entry: Entry, mapping: FieldMapping) -> Rule | No
     kinds = (None, entry.native.get("kind", "internal"))
     rules = (rule for rule in reversed(mapping.rules) if rule.name == field and rule.kind in kinds)
     node = str(entry.native["node"])
-    return next((rule for rule in rules if rule.has_value(entry.logged, node)), None)
+    return next((rule for rule in rules if rule.value(entry.logged, node) not in (ABSENT, None)), None)
 
 
 def _by_rule(rule: Rule, key: str, logged: Mapping[str, Any]) -> _Conversion:

@@ -10,7 +10,7 @@ import re
 import warnings
 from collections.abc import Collection, Mapping
 from enum import Enum, auto
-from functools import cache, lru_cache
+from functools import lru_cache
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -59,6 +59,10 @@ SYSLOG_HEADER = lazy_pattern(
     r"|(?:(?:[A-Z]\w++ ){1,3}(?=\w++\[)|\w++ (?=[\d.]++\[)|syslogd )?"  # a name of several words, or with a version
     r"[\w./()@-]++(?P<pid>\[\d++\](?: \(\S*\))?)?:(?: |\Z))"
 )
+_BEFORE_TIME = r"<\d{1,3}>(?:1 )?|[DIWEFA], |(?:TRAC|DEBU|INFO|WARN|ERRO|FATA|PANI)(?=\[)"  # syslog, Ruby, logrus
+_UNIX_TIME = r"\d{10}(?:\d{3}){0,3}(?:\.\d+)?"
+_AFTER_TIME = r"(?: ?#\d+)?\][,:]?\s*|[,:]?\s+|\|"
+_TIMESTAMP = lazy_pattern(rf"(?:{_BEFORE_TIME})?\[?({DATE_PATTERN}|{_UNIX_TIME})(?:{_AFTER_TIME})", re.ASCII)
 TIME_OF_DAY = lazy_pattern(r"\d\d?:\d\d")
 _DAY_NEARBY = lazy_pattern(DAY_NEARBY, re.ASCII)
 _CLOCK_DIGITS = lazy_pattern(r":\d\d")
@@ -300,14 +304,6 @@ class StackTraces:
         return margin > 0 and _STACK_LINE.match(line) is not None
 
 
-@cache
-def _timestamp() -> re.Pattern[str]:
-    """Return the expression for a timestamp and its punctuation. It is large, so it is compiled on first use."""
-    before = r"<\d{1,3}>(?:1 )?|[DIWEFA], |(?:TRAC|DEBU|INFO|WARN|ERRO|FATA|PANI)(?=\[)"  # syslog, Ruby, logrus
-    unix_time = r"\d{10}(?:\d{3}){0,3}(?:\.\d+)?"
-    return re.compile(rf"(?:{before})?\[?({DATE_PATTERN}|{unix_time})(?:(?: ?#\d+)?\][,:]?\s*|[,:]?\s+|\|)", re.ASCII)
-
-
 def leading_time(line: str) -> str | None:
     """Return the timestamp among the first words of a line without its container prefix, if there is one."""
     return _split_syslog(line.strip())[0].get(TIME)
@@ -505,7 +501,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
 
 def _complete_date(record: LogRecord, key: str, words: str) -> None:
     """Give an unquoted date the time or the zone that follows it, as in `at=2025-03-14 10:00:01`."""
-    date = key.lower() not in _NEVER_DATES and _timestamp().match(f"{record[key]} {words} ")
+    date = key.lower() not in _NEVER_DATES and _TIMESTAMP.match(f"{record[key]} {words} ")
     if date and len(date[1]) > len(str(record[key])):
         record[key] = date[1]
 
@@ -537,7 +533,7 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
     has_level = False
     spaced = with_plain_spaces(line)
     while True:
-        if TIME not in fields and (match := _timestamp().match(spaced, position)):
+        if TIME not in fields and (match := _TIMESTAMP.match(spaced, position)):
             fields[TIME] = match[1]
         elif not has_level and (match := LEVEL.match(line, position)):
             has_level = True

@@ -18,7 +18,7 @@ that midnight has passed.
 import re
 from datetime import MAXYEAR, datetime, timedelta
 from decimal import Decimal, InvalidOperation
-from functools import cache, lru_cache
+from functools import lru_cache
 from typing import Any, Literal, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -55,6 +55,7 @@ _UNIX_RANGES = [
 ]
 # Splits `2025-03-14T10:00:01.25Z` into `2025-03-14T10:00`, `01`, `25` and `Z`.
 MINUTE_AND_REST = lazy_pattern(r"([^:]++:\d\d):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].*)?)", re.ASCII)
+_FORMS = [lazy_pattern(form, re.ASCII) for form in FORMS]
 _LEAP_YEAR = 1972  # the placeholder for a missing year, so that 29 February is valid
 _EPOCH = datetime(1970, 1, 1)
 _AFTER_LEAP_DAY = (datetime(_LEAP_YEAR, 3, 2) - _EPOCH).days * DAY
@@ -129,12 +130,6 @@ def with_plain_spaces(text: str) -> str:
     return text if text.isascii() else text.replace("\u00a0", " ").replace("\u202f", " ")
 
 
-@cache
-def _compiled(form: str) -> re.Pattern[str]:
-    """Compile a form when it is first tried. Each contains all names of zones, which would slow down the start."""
-    return re.compile(form, re.ASCII)
-
-
 def parse_date(text: str, zone: str | None = None, year: int | None = None) -> Timestamp | None:
     """Parse a date, given the zone and year to use if it has none. Return None if the format is unknown.
 
@@ -157,8 +152,8 @@ def _parse_date(text: str, zone: str | None, year: int | None) -> Timestamp | No
     text = with_plain_spaces(text.strip())
     if text.startswith("["):
         text = text[1:].removesuffix("]")
-    for form in FORMS:
-        if found := _compiled(form).fullmatch(text):
+    for form in _FORMS:
+        if found := form.fullmatch(text):
             break
     else:
         return None
@@ -172,7 +167,7 @@ def _parse_date(text: str, zone: str | None, year: int | None) -> Timestamp | No
     hour = int(parts["hour"])
     if (half := parts.get("half")) and hour <= _NOON:
         hour = hour % _NOON + (_NOON if half[0] in "Pp" else 0)
-    is_rewritten_klog = form is KLOG_FORM and text[0].isalpha() and parts["zone"] == "Z"
+    is_rewritten_klog = form.pattern is KLOG_FORM and text[0].isalpha() and parts["zone"] == "Z"
     if zone is None and is_rewritten_klog:
         # A mapping has rewritten a date in UTC in the form of klog, to compare it with klog's own. Those name no zone,
         # so this one needs their scale.
