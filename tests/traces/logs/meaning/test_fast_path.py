@@ -9,7 +9,7 @@ import pytest
 from dscheck.traces.events.progress import progress_to
 from dscheck.traces.logs.meaning import plans
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, USUAL, fast_path
-from dscheck.traces.logs.readers import read_source, service_log, text_log
+from dscheck.traces.logs.readers import read_source, text_log
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.word_queries import WordIndex, pattern_query
@@ -46,7 +46,7 @@ SERVED = '{"msg":"served","body":"{\\"step\\":\\"other\\"}"}\n'
 def test_cut_line_among_irrelevant_ones_is_unreadable(line: str, mapping: str | None) -> None:
     data = f"{EVENT}{SERVED * 5}{line}{SERVED * 5}\n".encode()
     with fast_path(AT_ONCE):
-        (trace,) = read_source(Source("service.log", [data]), service_log.NAME, ReadOptions(mapping=mapping))
+        (trace,) = read_source(Source("service.log", [data]), "log", ReadOptions(mapping=mapping))
     assert trace.unparsed
 
 
@@ -54,14 +54,14 @@ def test_cut_line_among_irrelevant_ones_is_unreadable(line: str, mapping: str | 
 def test_untranslated_value_in_long_log_gets_warning() -> None:
     data = ("node=a phase=ACTIVE\n" * 600 + "node=b phase=PROMOTED\n" + "served path=/\n" * 20).encode()
     options = ReadOptions(mapping="role = phase\n  ACTIVE -> leader\n")
-    (trace,) = read_source(Source("service.log", [data]), service_log.NAME, options)
+    (trace,) = read_source(Source("service.log", [data]), "log", options)
     assert any("PROMOTED" in note for note in trace.notes)
 
 
 def doubted_lines(messages: list[str]) -> list[int]:
     data = "".join(f"10:00:01 INFO {message}\n" for message in messages).encode()
     with fast_path(AT_ONCE):
-        (trace,) = read_source(Source("service.log", [data]), service_log.NAME, ReadOptions())
+        (trace,) = read_source(Source("service.log", [data]), "log", ReadOptions())
     return [doubt.place.line for doubt in trace.unparsed]
 
 
@@ -160,7 +160,7 @@ def test_long_log_is_mostly_counted(layout, prefix, mapping, monkeypatch: pytest
     parse = plans.Plans.parse
     monkeypatch.setattr(plans.Plans, "parse", lambda *arguments: parsed.append(1) or parse(*arguments))
     data = gzip.compress("".join(f"{prefix(line(number), number)}\n" for number in range(2000)).encode())
-    (trace,) = read_source(Source("service.log.gz", [data]), service_log.NAME, ReadOptions(mapping=mapping))
+    (trace,) = read_source(Source("service.log.gz", [data]), "log", ReadOptions(mapping=mapping))
     assert (len(trace.events), trace.skipped) == (40, 1960)
     assert len(parsed) < USUAL.lines + 100
 
