@@ -7,8 +7,6 @@ keeps its clock. It precedes the others, so every delivery is still compared wit
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import count
-from typing import Any
 
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import matching_of
@@ -21,15 +19,12 @@ from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of
 
 def with_one_clock_per_broadcast(trace: Trace, *clocks: str) -> Trace:
     """Remove the repeated clocks of broadcasts. `clocks` are among `lamport`, `hybrid` and `vector`."""
-    changes: defaultdict[int, dict[str, Any]] = defaultdict(dict)
+    events = packed(trace.events)
+    columns = {}
     for clock in clocks:
-        for index in _later_copies(trace, clock):
-            changes[index][clock] = None
-    if not changes:
-        return trace
-    indices = count()
-    events = packed(trace.events).mapped(lambda event: replace(event, **changes.get(next(indices), {})))
-    return replace(trace, events=events)
+        if copies := set(_later_copies(trace, clock)):
+            columns[clock] = [None if at in copies else value for at, value in enumerate(events.column(clock))]
+    return replace(trace, events=events.changed(**columns)) if columns else trace
 
 
 def _later_copies(trace: Trace, clock: str) -> Iterator[int]:

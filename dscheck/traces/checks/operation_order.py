@@ -7,7 +7,6 @@ way that constrains most, except in a table of intervals with a resolution of a 
 
 from contextlib import suppress
 from dataclasses import replace
-from itertools import count
 
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted, why_unordered
@@ -101,5 +100,4 @@ def _with_ids(trace: Trace) -> Trace:
     """Give each operation an id of its own. Raise `HistoryError` if the events cannot be paired."""
     history = history_of(trace.events)
     ids = {at: str(call) for call, end in zip(history.calls.data, history.ends.data, strict=True) for at in (call, end)}
-    positions = count()
-    return replace(trace, events=history.events.mapped(lambda event: replace(event, op=ids.get(next(positions)))))
+    return replace(trace, events=history.events.changed(op=[ids.get(at) for at in range(len(trace.events))]))

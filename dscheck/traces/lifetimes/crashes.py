@@ -1,8 +1,6 @@
 """Crashes in a log. A killed process logs nothing, so another one reports its crash, or none does."""
 
-from collections.abc import Mapping
 from dataclasses import replace
-from itertools import count
 
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.events.arrays import Marks, np
@@ -21,13 +19,13 @@ def with_dated_faults(trace: Trace) -> Trace:
     if is_dated.all() or len(trace.files) > 1:
         return trace
     dated = np.flatnonzero(is_dated)
+    faults = np.flatnonzero(_with_action(trace, CRASH, "recover") & ~is_dated).tolist()
+    if not (enclosed := [at for at in faults if len(dated) and dated[0] < at < dated[-1]]):
+        return trace
     times = events.column("time")
-    changed = {}
-    for at in np.flatnonzero(_with_action(trace, CRASH, "recover") & ~is_dated).tolist():
-        following = int(np.searchsorted(dated, at))
-        if 0 < following < len(dated):
-            changed[at] = replace(events[at], time=times[dated[following - 1]])
-    return _with_changes(trace, changed)
+    for at in enclosed:
+        times[at] = times[dated[np.searchsorted(dated, at) - 1]]
+    return replace(trace, events=events.changed(time=times))
 
 
 def repeated_crashes(trace: Trace) -> set[int]:
@@ -110,10 +108,3 @@ def may_depend_on_other_lines(trace: Trace) -> bool:
 def _with_action(trace: Trace, *actions: str) -> Marks:
     marks: Marks = packed(trace.events).map_rows(lambda row: row.action in actions, bool)
     return marks
-
-
-def _with_changes(trace: Trace, changed: Mapping[int, Event]) -> Trace:
-    if not changed:
-        return trace
-    positions = count()
-    return replace(trace, events=packed(trace.events).mapped(lambda event: changed.get(next(positions), event)))
