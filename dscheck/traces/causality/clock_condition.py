@@ -13,6 +13,7 @@ L. Lamport: Time, clocks, and the ordering of events in a distributed system. CA
 
 from collections import defaultdict
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
 
@@ -140,7 +141,8 @@ class Clocks:
         if (fault := self._below_send(channels, messages)) is None:
             return None
         problem = f"{fault.reason}, unless a send is missing or was not read, or the node has sent to itself."
-        return _doubtful(fault, Cause.INCOMPLETE, problem, "Each send needs its receiver, or each message an id.")
+        remedy = "Each send needs its receiver, or each message an id."
+        return replace(fault, reason=Doubt(Cause.INCOMPLETE, problem, remedy))
 
     def compared(self, messages: Messages) -> int:
         """Return the number of receives whose clocks were compared with that of a send."""
@@ -278,8 +280,8 @@ class Clocks:
             for at in ahead[:1].tolist():
                 event, last = self._events[at], self._events[int(own[-1])]
                 reason = f"{self._at_clock(event)}, but {last.node} itself only reaches {self._shown(last)}"
-                fault = self._fault(FindingKind.DANGLING_REFERENCE, reason, event, last)
-                return _doubtful(fault, Cause.INCOMPLETE, f"{reason}.", f"Include the whole log of {last.node}.")
+                doubt = Doubt(Cause.INCOMPLETE, f"{reason}.", f"Include the whole log of {last.node}.")
+                return self._fault(FindingKind.DANGLING_REFERENCE, doubt, event, last)
         return None
 
     def _unless_logged_otherwise(self, fault: Fault, messages: Messages) -> Fault:
@@ -291,8 +293,8 @@ class Clocks:
         else:
             return fault
         remedy = "Log the clock that the receiver has after the update."
-        doubtful = _doubtful(fault, Cause.AMBIGUOUS, f"{fault.reason}. However, {habit}.", remedy)
-        return Fault(FindingKind.UNCLEAR_CLOCK, doubtful.reason, fault.core)
+        doubt = Doubt(Cause.AMBIGUOUS, f"{fault.reason}. However, {habit}.", remedy)
+        return Fault(FindingKind.UNCLEAR_CLOCK, doubt, fault.core)
 
     def _shows_stamps(self, messages: Messages) -> bool:
         channels = [channel for channel in messages.channels if channel.sends]
@@ -339,7 +341,3 @@ def _described(event: Event) -> str:
         return described(event)
     verb, side = ("sends", "to") if event.kind == "send" else ("receives", "from")
     return f"{event.node} {verb} a message" + (f" {side} {event.peer}" if event.peer else "")
-
-
-def _doubtful(fault: Fault, cause: Cause, problem: str, remedy: str) -> Fault:
-    return Fault(fault.kind, Doubt(cause, problem, remedy), fault.core)

@@ -329,10 +329,9 @@ def _delivery_graph(columns: Columns, effects: Numbers, causes: Numbers) -> _Del
     last = _last_at_or_before(columns, receipts)
     # A delivery depends on the previous one at its node, and on the sender's last one before the send.
     own = np.arange(len(receipts))
-    earlier = np.where((own > 0) & (columns.node[receipts] == columns.node[receipts[own - 1]]), own - 1, -1)
-    through = last[sends]
-    order = _topological(earlier.tolist(), through.tolist())
-    return _DeliveryGraph(receipts, sends, last, earlier.tolist(), through.tolist(), order)
+    earlier = np.where((own > 0) & (columns.node[receipts] == columns.node[receipts[own - 1]]), own - 1, -1).tolist()
+    through = last[sends].tolist()
+    return _DeliveryGraph(receipts, sends, last, earlier, through, _topological(earlier, through))
 
 
 def _last_at_or_before(columns: Columns, chosen: Numbers) -> Numbers:

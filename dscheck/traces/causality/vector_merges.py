@@ -11,7 +11,7 @@ from dscheck.traces.causality.columns import TableTooLarge, columns_of, require_
 from dscheck.traces.causality.happens_before import HappensBefore, happens_before, may_receive
 from dscheck.traces.causality.messages import Matching
 from dscheck.traces.causality.possible_sends import possible_sends
-from dscheck.traces.causality.vector_rules import VectorFault
+from dscheck.traces.causality.vector_rules import VectorFault, primary_fault
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of
@@ -172,18 +172,8 @@ class Merges:
     def first_fault(self) -> VectorFault | None:
         """Return the first error of the kind with the highest precedence. The clocks must be valid by themselves."""
         rows = np.flatnonzero(self._stamped & ((self._source != _UNKNOWN_SOURCE) | (not self._is_whole)))
-        faults: dict[str, VectorFault] = {}
-        for first in range(0, len(rows), _CHUNK):
-            for fault in self._faults(rows[first : first + _CHUNK]):
-                faults.setdefault(fault.kind, fault)
-        precedence = (
-            FindingKind.GAP,
-            FindingKind.DANGLING_REFERENCE,
-            FindingKind.CYCLE,
-            FindingKind.NOT_CAUSALLY_CLOSED,
-            FindingKind.KNOWS_TOO_MUCH,
-        )
-        return next((faults[kind] for kind in precedence if kind in faults), None)
+        chunks = (rows[first : first + _CHUNK] for first in range(0, len(rows), _CHUNK))
+        return primary_fault(fault for chunk in chunks for fault in self._faults(chunk))
 
     def _faults(self, rows: Numbers) -> Iterator[VectorFault]:
         source = self._source[rows]

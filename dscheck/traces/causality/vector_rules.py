@@ -9,7 +9,7 @@ C. Fidge: Timestamps in message-passing systems that preserve the partial orderi
 F. Mattern: Virtual time and global states of distributed systems. 1989.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from dscheck.base.record import record
 from dscheck.traces.events.arrays import Matrix, Numbers, distinct_numbers, np
@@ -17,6 +17,7 @@ from dscheck.traces.finding_kinds import FindingKind
 
 # Earlier errors can cause later ones.
 _PRECEDENCE = (
+    FindingKind.GAP,
     FindingKind.BACKWARDS,
     FindingKind.DANGLING_REFERENCE,
     FindingKind.CYCLE,
@@ -33,7 +34,7 @@ class VectorFault:
     """An invalid clock entry.
 
     Attributes:
-        kind: `gap`, `duplicate`, or one of `_PRECEDENCE`.
+        kind: `duplicate`, or one of `_PRECEDENCE`.
         found: the value at `row` and `column`.
         other: the row that it conflicts with (the previous event, the referenced event or the send), or -1.
         expected: the exact value, a lower bound (`backwards`, `not causally closed`) or an upper bound.
@@ -103,8 +104,12 @@ def check_vectors(vectors: Matrix, starts: Numbers, *, gaps: bool = False) -> Ve
                 )
             )
         faults += _reference_faults(vectors, node, first + at[has_cause], causes[has_cause])
-    worst = min(faults, key=lambda one: _PRECEDENCE.index(one.kind), default=None)
-    return VectorResult(worst, learned, tuple(missing), missing_count)
+    return VectorResult(primary_fault(faults), learned, tuple(missing), missing_count)
+
+
+def primary_fault(faults: Iterable[VectorFault]) -> VectorFault | None:
+    """Return the first error of the kind with the highest precedence."""
+    return min(faults, key=lambda one: _PRECEDENCE.index(one.kind), default=None)
 
 
 def _own_entry_fault(nodes: Numbers, own: Numbers, *, gaps: bool) -> VectorFault | None:
