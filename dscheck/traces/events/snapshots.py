@@ -3,7 +3,7 @@
 import gc
 import pickle
 import weakref
-from collections.abc import Container, Iterator
+from collections.abc import Callable, Container, Iterator
 from copy import deepcopy
 from dataclasses import is_dataclass
 from inspect import getattr_static
@@ -112,16 +112,25 @@ def _compared_by_identity(value: object, copied: Container[int]) -> Iterator[obj
                 todo += gc.get_referents(part)
 
 
-class _StatePickler(pickle.Pickler):
-    def persistent_id(self, obj: Any) -> int | None:
-        return id(obj) if isinstance(obj, type | FunctionType) else None  # Local ones cannot be pickled.
+class _PartPickler(pickle.Pickler):
+    def __init__(self, output: BytesIO, identify: Callable[[Any], object]) -> None:
+        super().__init__(output)
+        self._identify = identify
+
+    def persistent_id(self, value: Any) -> object:
+        return self._identify(value)
+
+
+def pickled_with(value: object, identify: Callable[[Any], object]) -> bytes:
+    """Pickle a value, with a substitute in place of each part for which `identify` returns one."""
+    output = BytesIO()
+    _PartPickler(output, identify).dump(value)
+    return output.getvalue()
 
 
 def _state_of(value: object) -> object:
     """Return something that equals an earlier result only if the object has not changed since."""
-    buffer = BytesIO()
-    try:
-        _StatePickler(buffer).dump(value)
+    try:  # A local class or function cannot be pickled.
+        return pickled_with(value, lambda part: id(part) if isinstance(part, type | FunctionType) else None)
     except Exception:  # noqa: BLE001 - the object's own methods may raise anything
         return object()
-    return buffer.getvalue()

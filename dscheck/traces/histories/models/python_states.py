@@ -14,6 +14,7 @@ from types import FunctionType
 from typing import Any, NoReturn
 from weakref import WeakKeyDictionary
 
+from dscheck.traces.events.snapshots import pickled_with
 from dscheck.traces.histories.models.object_type import ModelError
 
 _Identify = Callable[[Any], int | None] | None  # returns a number for each part that is not to be copied
@@ -47,12 +48,10 @@ class InstanceStates:
 
     def pickled(self, value: Any, identify: _Identify = None) -> bytes:
         """Return the state of an instance, or of a part of it."""
-        output = io.BytesIO()
         try:
-            PartPickler(output, identify or self._definition_id).dump(value)
+            return pickled_with(value, identify or self._definition_id)
         except Exception as error:  # noqa: BLE001  (an object may refuse `pickle` with any error)
             self._refuse_copy(error)
-        return output.getvalue()
 
     def unpickled(self, state: bytes) -> Any:
         """Return a new instance in a state."""
@@ -130,17 +129,6 @@ class InstanceStates:
 
 def _attributes_of(owner: type) -> list[Any]:
     return [value for name, value in vars(owner).items() if not name.endswith("__")]
-
-
-class PartPickler(pickle.Pickler):
-    """Saves a value, with a substitute in place of each part for which `identify` returns one."""
-
-    def __init__(self, output: io.BytesIO, identify: Callable[[Any], object]) -> None:
-        super().__init__(output)
-        self._identify = identify
-
-    def persistent_id(self, value: Any) -> object:
-        return self._identify(value)
 
 
 class _Unpickler(pickle.Unpickler):

@@ -5,7 +5,6 @@ functions, global and enclosed variables, and default arguments. The code of lib
 only in the attributes of classes.
 """
 
-import io
 import sys
 from collections import deque
 from collections.abc import Iterator
@@ -17,7 +16,7 @@ from types import BuiltinMethodType, CodeType, FunctionType, MethodType, ModuleT
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from dscheck.traces.histories.models.python_states import PartPickler
+from dscheck.traces.events.snapshots import pickled_with
 
 _SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 _DATA = (list, tuple, dict, deque, frozenset, bytearray, SimpleNamespace, partial, MethodType, BuiltinMethodType)
@@ -101,13 +100,11 @@ class Surroundings:
         return self._contents(value), self._contents(value, enters_libraries=True)
 
     def _contents(self, value: Any, *, enters_libraries: bool = False) -> object:
-        output = io.BytesIO()
         try:
-            PartPickler(output, partial(self._identify, enters_libraries=enters_libraries)).dump(value)
+            return pickled_with(value, partial(self._identify, enters_libraries=enters_libraries))
         except Exception:  # noqa: BLE001  (an object may refuse `pickle` with any error)
             self._alive[id(value)] = value
             return id(value)
-        return output.getvalue()
 
     def _identify(self, part: Any, *, enters_libraries: bool = False) -> object:
         """Return what is saved in place of a part, if anything, and remember the code that it leads to."""
