@@ -15,12 +15,11 @@ from functools import cache, partial
 from typing import NamedTuple
 
 from dscheck.base.wording import counted, listed
-from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.causality.history_order import order_is_uncertain
-from dscheck.traces.causality.known_order import too_close
+from dscheck.traces.account import Cause
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.checks.histories import built_in_words, malformed, paired
-from dscheck.traces.checks.operation_order import in_possible_orders, unless_unordered
+from dscheck.traces.checks.operation_order import in_possible_orders, unless_order_is_unclear
+from dscheck.traces.checks.windows.gaps import explained_by_gaps
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import TRANSACTION, Operation, OperationTable
 from dscheck.traces.finding import (
@@ -31,7 +30,6 @@ from dscheck.traces.finding import (
     TraceOutcome,
     accepted,
     rejected,
-    unconfirmed,
     with_omissions,
 )
 from dscheck.traces.finding_kinds import FindingKind
@@ -42,7 +40,6 @@ from dscheck.traces.options import VerifyOptions
 
 CHECK = "durability"
 _MAX_LISTED = 5  # keys
-_GAPS = Doubt(Cause.INCOMPLETE, "The header declares `gaps`, so a later read may be missing.", "Record them all.")
 
 
 class _FinalRead(NamedTuple):
@@ -55,12 +52,8 @@ class _FinalRead(NamedTuple):
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
-    finding = unless_unordered(trace, _check(trace, options))
-    if finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace):
-        return unconfirmed(finding, FindingKind.ORDER, too_close(trace))
-    if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps:
-        return unconfirmed(finding, FindingKind.GAPS, _GAPS)
-    return finding
+    finding = unless_order_is_unclear(trace, _check(trace, options))
+    return explained_by_gaps(finding) if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps else finding
 
 
 def _check(trace: Trace, options: VerifyOptions) -> TraceFinding:

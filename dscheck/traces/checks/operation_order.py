@@ -9,7 +9,13 @@ from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
-from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted, why_unordered
+from dscheck.traces.causality.history_order import (
+    in_known_order,
+    order_is_uncertain,
+    why_order_is_refuted,
+    why_unordered,
+)
+from dscheck.traces.causality.known_order import too_close
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.definition import RunCheck
 from dscheck.traces.events.durations import NANOSECONDS
@@ -64,6 +70,14 @@ def unless_unordered(trace: Trace, finding: TraceFinding) -> TraceFinding:
         return finding
     doubt = why_unordered(trace, is_valid=finding.outcome is TraceOutcome.ACCEPTED)
     return doubted(replace(finding, events=(), core=()), FindingKind.ORDER, doubt) if doubt else finding
+
+
+def unless_order_is_unclear(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Like `unless_unordered`, and also doubt a rejection if the events have an order that is not known."""
+    finding = unless_unordered(trace, finding)
+    if finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace):
+        return unconfirmed(finding, FindingKind.ORDER, too_close(trace))
+    return finding
 
 
 def _has_milliseconds(trace: Trace) -> bool:

@@ -60,9 +60,7 @@ def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     prepared = prepare(CHECK, trace, None, options)
     if isinstance(prepared, TraceFinding):
         return prepared
-    keys: dict[Hashable, list[Operation]] = {}
-    for operation in prepared.history.effective:
-        keys.setdefault(operation.key, []).append(operation)
+    keys = prepared.history.effective.by_key()
     finding = _decide(keys, prepared.parts)
     if prepared.any_initial and finding.outcome is TraceOutcome.REJECTED:
         prepared = with_initial_values(CHECK, prepared, lambda parts: _VERDICTS.get(_decide(keys, parts).outcome))

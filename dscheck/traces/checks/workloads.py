@@ -19,9 +19,8 @@ from decimal import MAX_PREC, Context, localcontext
 from itertools import chain, islice
 
 from dscheck.base.wording import hint
-from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import invocations_may_be_swapped, order_is_uncertain, order_of_operations
-from dscheck.traces.causality.known_order import KnownOrder, too_close
+from dscheck.traces.causality.known_order import KnownOrder
 from dscheck.traces.checks import linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.checks.histories import (
@@ -37,7 +36,8 @@ from dscheck.traces.checks.histories import (
     unannounced_writes,
     without_result,
 )
-from dscheck.traces.checks.operation_order import in_possible_orders, unless_unordered
+from dscheck.traces.checks.operation_order import in_possible_orders, unless_order_is_unclear
+from dscheck.traces.checks.windows.gaps import explained_by_gaps
 from dscheck.traces.checks.workload_choice import (
     ALSO_LINEARIZABLE,
     detected_workload,
@@ -49,18 +49,11 @@ from dscheck.traces.checks.workload_findings import CHECK, finding_of, unread_ke
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import NEVER, Operation, OperationTable
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, assuming, limitations, unconfirmed
-from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, assuming, limitations
 from dscheck.traces.histories.models.object_type import ignored_argument
 from dscheck.traces.histories.workloads.workload import NO_COUNT, NOT_CONVERGED, Observation, Severity, Workload
 from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.traces.wording.event_descriptions import listed_values
-
-_GAPS = Doubt(
-    Cause.INCOMPLETE,
-    "The trace has gaps (--gaps, or `gaps` in a header), so operations may be missing.",
-    "Record them all.",
-)
 
 _ByKey = dict[Hashable, list[Operation]]
 
@@ -101,7 +94,7 @@ def _check(
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, reason)
     ignored = ignored_updates(workload.updates, words, options)  # by --ignore-result
     history = history.changed(lambda operation: without_result(operation, ignored))
-    by_key = _by_key(history)
+    by_key = history.by_key()
     assumed = assumptions_of(trace, options)
     initial = frozen(assumed.value)
 
@@ -118,14 +111,9 @@ def _check(
     if finding.outcome is TraceOutcome.ACCEPTED:
         caveats = header_caveats(trace, has_initial=assumed.given)
         return assuming(finding, *limitations(*_untested(workload, by_key, initial, ignored), *caveats))
-    return _unless_gaps(workload, trace, finding)
-
-
-def _by_key(history: OperationTable) -> _ByKey:
-    by_key: _ByKey = {}
-    for operation in history:
-        by_key.setdefault(operation.key, []).append(operation)
-    return by_key
+    if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps and workload.uses_real_time:
+        return explained_by_gaps(finding)
+    return finding
 
 
 def _untested(workload: Workload, by_key: _ByKey, initial: Hashable, ignored: frozenset[str]) -> Iterator[str]:
@@ -148,13 +136,6 @@ def _omissions(
     return (*misread_results(history, ignored), *first_unannounced, *unread_keys(workload, by_key))
 
 
-def _unless_gaps(workload: Workload, trace: Trace, finding: TraceFinding) -> TraceFinding:
-    """Make a rejection unknown if an operation that is missing from the history might explain it."""
-    if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps and workload.uses_real_time:
-        return unconfirmed(finding, FindingKind.GAPS, _GAPS)
-    return finding
-
-
 # --- Doubts about the order of the operations ---
 
 
@@ -164,10 +145,8 @@ def _check_with_doubts_about_order(workload: Workload, trace: Trace, options: Ve
     is_last_read_known = not invocations_may_be_swapped(trace)
 
     def check_one_order(ordered: Trace, options: VerifyOptions) -> TraceFinding:
-        finding = unless_unordered(ordered, _check(workload, ordered, options, is_last_read_known=is_last_read_known))
-        if finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(ordered):
-            return unconfirmed(finding, FindingKind.ORDER, too_close(ordered))
-        return finding
+        finding = _check(workload, ordered, options, is_last_read_known=is_last_read_known)
+        return unless_order_is_unclear(ordered, finding)
 
     return in_possible_orders(check_one_order)(trace, options)
 

@@ -49,7 +49,6 @@ class HistoryError(Exception):
     def __init__(self, place: Place, message: str, opened: Place | None = None) -> None:
         super().__init__(f"{place}: {message}")
         self.place = place
-        self.message = message
         self.opened = opened
 
 
@@ -190,6 +189,13 @@ class OperationTable(Sequence[Operation]):
     def functions(self) -> tuple[str, ...]:
         """Return the distinct names of the operations, sorted."""
         return tuple(sorted({first.function for first in self.grouped_by("function").representatives}))
+
+    def by_key(self) -> dict[Hashable, list[Operation]]:
+        """Return the operations on each key."""
+        operations: dict[Hashable, list[Operation]] = {}
+        for operation in self:
+            operations.setdefault(operation.key, []).append(operation)
+        return operations
 
     def values(self) -> Iterator[tuple[Any, Any]]:
         """Yield the values of each invocation and its completion as recorded. The latter is arbitrary if it is open."""
