@@ -287,8 +287,8 @@ class RealTime:
 
     def most_between(self, first: int, second: int) -> Fraction | None:
         """Return the maximum time from event `first` to event `second`, or None if it is unbounded."""
-        most = self._distances.most(first, second)
-        return None if most is None else Fraction(most, self.system.scale)
+        path = self._distances.shortest_path(first, second)
+        return None if path is None else Fraction(path[0], self.system.scale)
 
     def why_most_between(self, first: int, second: int) -> tuple[int, ...]:
         """Return the indices of the constraints that add up to that maximum; none if it is unbounded."""
@@ -297,8 +297,8 @@ class RealTime:
 
     def could_precede(self, first: int, second: int) -> bool:
         """Whether event `first` can have happened strictly before event `second`."""
-        most = self._distances.most(first, second)
-        return most is None or most > 0
+        path = self._distances.shortest_path(first, second)
+        return path is None or path[0] > 0
 
     def could_both_hold(self, first: Section, second: Section, lease: int | None = None) -> bool:
         """Whether each of two sections can have begun before the other ended, even if one lasted only an instant.

@@ -124,13 +124,8 @@ class Distances:
             self._onwards[source].append((target, slack, at))
         self._source = bounds.source
 
-    def most(self, source: int, target: int) -> int | None:
-        """Return the maximum of `x[target] - x[source]`, or None if it is unbounded."""
-        path = self.shortest_path(source, target)
-        return None if path is None else path[0]
-
     def shortest_path(self, source: int, target: int) -> tuple[int, tuple[int, ...]] | None:
-        """Return that maximum with the indices of the constraints on the shortest path."""
+        """Return the maximum of `x[target] - x[source]` and the constraints that give it; None if it is unbounded."""
         predecessor: dict[int, int] = {}  # the incoming edge of each settled variable; -1 for the source
         heap = [(0, source, -1)]
         while heap:

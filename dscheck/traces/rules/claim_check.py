@@ -51,7 +51,7 @@ class ClaimCheck:
         self._terms = terms_of(claim)
         self._run = Evaluation(log, self._terms)
         self._doubts = ClaimDoubts(reading, inventory, log, claim, self._run)
-        self._failure = FailedClaim(name, claim, self._rules, self._trace, log, opens_helpers=opens_helpers)
+        self._failure = FailedClaim(name, claim, self._rules, log, opens_helpers=opens_helpers)
 
     def finding(self) -> TraceFinding:
         """Decide the claim."""

@@ -64,7 +64,8 @@ def test_constraints_have_a_solution_or_a_negative_cycle(bounds: Bounds, data: s
         tightest = Distances(bounds, solved)
         for i in range(bounds.variables):
             for j in range(bounds.variables):
-                assert tightest.most(i, j) == distances[i][j]
+                path = tightest.shortest_path(i, j)
+                assert (None if path is None else path[0]) == distances[i][j]
     else:
         cycle = solved.bounds
         assert sum(bounds.most[at] for at in cycle) < 0

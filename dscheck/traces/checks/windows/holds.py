@@ -6,7 +6,7 @@ The node is known to hold the lock only from its first line until that release.
 from collections.abc import Iterator, Sequence
 
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.causality.known_order import CLOCKS_AGREE, IF_CLOCKS_AGREE, too_close
+from dscheck.traces.causality.known_order import IF_CLOCKS_AGREE, too_close
 from dscheck.traces.causality.log_starts import (
     IF_COMPLETE,
     starts_before,
@@ -15,7 +15,7 @@ from dscheck.traces.causality.log_starts import (
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
-from dscheck.traces.exclusion.checker import Exclusion, undecided
+from dscheck.traces.exclusion.checker import Exclusion, excluded_by_time, undecided
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
@@ -64,8 +64,7 @@ def before_releases(trace: Trace, sections: Sequence[Section]) -> Iterator[Exclu
         error = (start.latest - start.earliest) // 2
         certain = possible & (start.latest < times) & (times < release.time - error)
         if not possible.any():
-            clocks = (CLOCKS_AGREE,) if trace.header.skew is None else ()
-            yield Exclusion(TraceOutcome.ACCEPTED, FindingKind.EXCLUDED, by_timestamps=True, assumptions=clocks)
+            yield excluded_by_time(trace)
             continue
         at = int(uses[certain if certain.any() else possible][0])
         other = trace.events[at]

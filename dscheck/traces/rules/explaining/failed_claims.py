@@ -13,7 +13,6 @@ from dscheck.language.rules.terms import (
 )
 from dscheck.traces.account import Doubt
 from dscheck.traces.events.arrays import Numbers
-from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import (
     AWAITED_EVENTS,
@@ -42,13 +41,10 @@ class FailedClaim:
         opens_helpers: explain every helper.
     """
 
-    def __init__(
-        self, name: str, claim: Claim, rules: RuleFile, trace: Trace, log: Log, *, opens_helpers: bool
-    ) -> None:
+    def __init__(self, name: str, claim: Claim, rules: RuleFile, log: Log, *, opens_helpers: bool) -> None:
         self._name = name
         self._claim = claim
         self._rules = rules
-        self._events = trace.events
         self._log = log
         self._opens_helpers = opens_helpers
         self._terms = terms_of(claim)
@@ -116,6 +112,6 @@ class FailedClaim:
             (is_near_end, "ends", f"… or cut_short({name}, 5s, stopped)"),
             (failing[-1] <= max(members[0], margin), "begins", f"elapsed({name}) > 5s implies …"),
         ):
-            if is_near and marks_of(self._events, "time").any():
+            if is_near and marks_of(self._log.trace.events, "time").any():
                 return f"\nIf the log {end} in the middle of the run, exempt such events with `{exemption}`."
         return ""
