@@ -92,9 +92,8 @@ def pytest_pycollect_makeitem(collector: pytest.Collector, name: str, obj: objec
     config = collector.config
     is_default_suite = config.getoption("markexpr") == DEFAULT_SUITE
     if is_default_suite and name.startswith("test_") and not any("::" in argument for argument in config.args):
-        marks = {mark.name for mark in getattr(obj, "pytestmark", ())}
-        if marks & {"second_tier", "slow"}:
-            return []
+        is_marked = any(mark.name in ("second_tier", "slow") for mark in getattr(obj, "pytestmark", ()))
+        return [] if is_marked else None
     return None
 
 

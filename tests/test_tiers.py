@@ -31,6 +31,12 @@ def test_chosen(size): pass
 @pytest.mark.parametrize("size", [0, *(pytest.param(size, marks=pytest.mark.second_tier) for size in range(1, 6))])
 def test_sample(size): pass
 
+@pytest.mark.each_row_once
+@pytest.mark.second_tier
+@pytest.mark.parametrize("layout", "ab")
+@pytest.mark.parametrize(("size", "outcome"), [(1, "x"), (1, "y"), (2, "x")])
+def test_product(layout, size, outcome): pass
+
 @pytest.mark.exempt(reason="needs a server")
 def test_server(): pytest.skip("no server")
 
@@ -106,6 +112,12 @@ def test_a_sampled_function_keeps_its_default_cases_and_a_sample_of_the_second_t
     cases = run("-k", "test_sample", "-m", "not slow")
     assert len(cases) == 3
     assert "sample[0]" in cases
+
+
+def test_a_reduced_product_keeps_each_row_of_each_table(run):
+    cases = [name.removeprefix("product[").removesuffix("]") for name in run("-k", "test_product", "-m", "not slow")]
+    assert sorted(case[:3] for case in cases) == ["1-x", "1-y", "2-x"]
+    assert {case[4] for case in cases} == {"a", "b"}
 
 
 def test_a_skip_fails_unless_it_is_marked_or_lacks_outside_data(run, monkeypatch):
