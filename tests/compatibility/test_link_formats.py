@@ -28,7 +28,6 @@ def labels(position):
             yield " ".join([rule.name, *(repr(b.value) for b in step.bindings if b.shown or b.name == "self")])
 
 
-@pytest.mark.sampled(4)
 @pytest.mark.parametrize("saved", SAVED, ids=lambda saved: Path(saved["spec"]).stem)
 def test_a_link_of_format_1_shows_its_run_and_is_migrated_once(saved):
     position = opened(saved, parse_link(saved["run"]))

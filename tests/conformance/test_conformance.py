@@ -110,7 +110,7 @@ def test_trace_with_fewer_fields_is_still_accepted(seed: int, case: tuple[str, s
         assert check_trace(with_events(trace, events), of, effort=3_000).outcome is not REJECTED
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_steps_that_are_missing_must_be_hidden(spec: str, check: str) -> None:
     of = system(spec, check)

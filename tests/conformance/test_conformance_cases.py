@@ -7,7 +7,7 @@ from dscheck.conformance.checker import conforms
 from dscheck.conformance.simulation.random_runs import simulate
 from tests.support.fixtures.conformance_records import CRASH, PUTS, TOTAL, act, recv, send, steps_of, verdict
 from tests.support.fixtures.conformance_specs import SPECS
-from tests.support.fixtures.tiered_cases import default, only_first, tiered
+from tests.support.fixtures.tiered_cases import default, one_healthy, only_first, tiered
 
 SKEW = {"format": "dscheck-trace/1", "clock": {"skew": 1}}
 
@@ -557,7 +557,7 @@ SUBJECTS = {
 }
 
 
-@pytest.mark.parametrize("name", CASES | SUBJECTS)
+@pytest.mark.parametrize("name", one_healthy({name: CASES[name] for name in CASES | SUBJECTS}))
 def test_verdict(name):
     spec, records, outcome = CASES[name]
     found = verdict(spec, records)

@@ -149,8 +149,8 @@ def expected_outcome(trace, name, hidden, *, invariants):
     return UNKNOWN if depends_on_clocks else REJECTED
 
 
-@pytest.mark.sampled(4)
-@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 50)])
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
 @pytest.mark.parametrize("name", SMALL)
 def test_verdict_with_planted_swap_agrees_with_oracle(name, seeds):
     for seed in seeds:
@@ -164,7 +164,7 @@ def test_verdict_with_planted_swap_agrees_with_oracle(name, seeds):
         assert found.outcome is expected_outcome(trace, name, hidden, invariants=invariants), (seed, found.reason)
 
 
-@pytest.mark.parametrize("seeds", [range(30), *further_seeds(30, 50)])
+@pytest.mark.parametrize("seeds", [range(15), *further_seeds(15, 50)])
 def test_verdict_on_quorums_and_multicasts_agrees_with_oracle(seeds):
     outcomes = set()
     for seed in seeds:
@@ -177,8 +177,8 @@ def test_verdict_on_quorums_and_multicasts_agrees_with_oracle(seeds):
     assert outcomes == {ACCEPTED, REJECTED}
 
 
-@pytest.mark.sampled(4)
-@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 @pytest.mark.parametrize("name", [*SMALL, *BEYOND_THE_ORACLE])
 def test_valid_trace_with_fields_removed_is_accepted(name, seeds):
     for seed in seeds:
@@ -201,7 +201,7 @@ def test_unrelated_events_do_not_change_a_rejection(name, seeds):
         assert verdict(with_events(trace, [*padding, *trace.events]), name).outcome is verdict(trace, name).outcome
 
 
-@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 50)])
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 50)])
 def test_verdict_on_votes_with_an_ordinary_handler_agrees_with_oracle(seeds):
     outcomes = set()
     for seed in seeds:

@@ -82,7 +82,7 @@ def test_only_deadlocks_of_the_course_are_rejected(name):
     assert check_complete_runs(system_of(*name.split(":")), 150, 3)
 
 
-@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 10)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 10)])
 def test_only_deadlocks_of_generated_protocols_are_rejected(seeds):
     runs = 0
     for seed in seeds:
@@ -113,7 +113,7 @@ def steps_of(name):
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 @pytest.mark.parametrize("name", SMALL)
 def test_end_with_hidden_steps_agrees_with_oracle(name, seeds):
     steps = steps_of(name)

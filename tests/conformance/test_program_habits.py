@@ -238,7 +238,7 @@ def test_recovery_implies_an_unrecorded_crash(tmp_path, last, outcome):
     assert report.outcome == outcome, str(report)
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.sampled(3)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("seed", [3, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (1, 2, 5))])
 @pytest.mark.parametrize(("program", "bug"), [(one, bug) for one in PROGRAMS for bug in ("", *one.bugs)])

@@ -44,7 +44,6 @@ def test_every_reserved_word_has_one_colour():
     assert NAMING_TYPES | NAMING_VALUES <= WORDS
 
 
-@pytest.mark.sampled(20)
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
 def test_lexer_highlights_a_whole_spec(path):
     text = path.read_text("utf-8")

@@ -60,7 +60,7 @@ def first_error(body, declarations=""):
     return f"{error.code} {error.message} {error.help}"
 
 
-@pytest.mark.sampled(12)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize(("engine", "reduce"), [("auto", "none"), ("auto", "all"), ("reference", "none")])
 @pytest.mark.parametrize("name", sorted(CASES))
 def test_every_expectation_is_met(name, engine, reduce):

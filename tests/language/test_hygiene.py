@@ -63,7 +63,6 @@ def test_defining_all_built_in_names_changes_no_other_form(tmp_path, kind):
     assert is_met(tmp_path, spec_with(NAMES, kind))
 
 
-@pytest.mark.sampled(5)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", NAMES)
 def test_defining_one_built_in_name_changes_no_other_form(tmp_path, name):

@@ -33,7 +33,6 @@ DEEP = {
 }
 
 
-@pytest.mark.sampled(6)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", DEEP)
 def test_excessive_nesting_is_rejected(name: str) -> None:

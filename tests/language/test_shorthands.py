@@ -136,7 +136,7 @@ def test_break_in_the_last_iteration_leaves_no_branch_untaken():
     assert len(system.branches) == 1
 
 
-@pytest.mark.parametrize("seeds", [pytest.param(range(12), marks=pytest.mark.second_tier), *further_seeds(0, 100)])
+@pytest.mark.parametrize("seeds", [pytest.param(range(6), marks=pytest.mark.second_tier), *further_seeds(0, 100)])
 def test_generated_jumps_agree_with_the_oracle(seeds):
     assert all(agrees_with_oracle(random_body_with_jumps(seed), 100) for seed in seeds)
 

@@ -131,7 +131,7 @@ def test_a_choice_is_shown_under_a_name_from_the_spec(body, members, name):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 200)])
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 200)])
 def test_generated_ties_agree_with_cpython_and_the_interpreter(seeds):
     tallies = list(map(random_tally, seeds))
     for tally in tallies:

@@ -101,7 +101,6 @@ DEEP = {
 }
 
 
-@pytest.mark.sampled(5)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", DEEP)
 def test_deep_nesting(name: str) -> None:

@@ -47,7 +47,7 @@ def troubled(seed, properties):
     return text_of(handlers_of(seed), faults + properties, network=network)
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(2)
 @pytest.mark.may_skip
 @pytest.mark.parametrize("order", ORDERS)
 @pytest.mark.parametrize("seed", seeds(4, 200))

@@ -81,7 +81,7 @@ def is_accepted(text):
     return True
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_no_expression_causes_an_internal_error(seeds):
     outcomes = set()
     for seed in seeds:

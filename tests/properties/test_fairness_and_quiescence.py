@@ -92,7 +92,7 @@ def test_a_restart_with_another_fault_agrees_with_the_translation(seeds):
     assert_verdicts_of_the_translation(seeds, 4 * MAX_ORACLE_STATES, restarts=True)
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_a_ghost_variable_changes_no_verdict(seeds):
     members = ["ghost var parity: bool = false"]
     assert_same_verdicts(
@@ -100,7 +100,7 @@ def test_a_ghost_variable_changes_no_verdict(seeds):
     )
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_a_dead_send_changes_no_verdict(seeds):
     def with_dead_send(seed):
         statement = ["if never:", "    send Unused to Nobody"]
@@ -109,12 +109,12 @@ def test_a_dead_send_changes_no_verdict(seeds):
     assert_same_verdicts(seeds, with_dead_send)
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 50)])
 def test_a_process_that_polls_in_vain_changes_no_verdict(seeds):
     assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + RETRYING_POLLER)
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 50)])
 def test_a_busy_process_changes_only_quiescence_and_deadlock(seeds):
     def applies(name):
         return name != "deadlock" and "quiet" not in name
@@ -122,7 +122,7 @@ def test_a_busy_process_changes_only_quiescence_and_deadlock(seeds):
     assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + BUSY_POLLER, applies)
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_liveness_properties_change_no_other_verdict(seeds):
     for seed in seeds:
         text = random_voting_spec(seed)

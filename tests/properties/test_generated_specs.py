@@ -19,13 +19,13 @@ def test_specs_agree_with_the_oracle(features, seeds):
     assert complete >= len(seeds) // 8, "too few specs are small enough for a comparison of verdicts"
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 50)])
 def test_deep_formulas_agree_with_the_oracle(seeds):
     complete = sum(agrees_with_oracle(random_formulas(seed), 30, SEARCHES) for seed in seeds)
     assert complete >= len(seeds) // 8
 
 
-@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_guards_agree_with_the_oracle(seeds):
     complete = sum(agrees_with_oracle(random_guards(seed), 300) for seed in seeds)
     assert complete >= len(seeds) // 4

@@ -54,7 +54,7 @@ def internal_names(text):
     return sorted(names - HARD_KEYWORDS - VALUES)
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 10)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 10)])
 def test_locals_may_have_the_names_that_the_lowering_uses(seeds):
     tried = 0
     for seed in seeds:
@@ -69,7 +69,7 @@ def test_locals_may_have_the_names_that_the_lowering_uses(seeds):
     assert tried, "no internal names were found"
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 5)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 5)])
 def test_state_variables_may_have_the_names_that_the_lowering_uses(seeds):
     for seed in seeds:
         text = random_spec(seed, ALL_FEATURES)
@@ -103,7 +103,7 @@ def with_names(valuation, new_names):
 
 
 @pytest.mark.parametrize("transform", [inline_calls, flatten_generators])
-@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 50)])
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
 def test_rewriting_changes_nothing(transform, seeds):
     changed = 0
     for seed in seeds:
@@ -163,7 +163,7 @@ def outcomes(text):
     return ends, set(explore_system(system, "reference", reduce="none").violations)
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_a_hook_counts_and_tears_like_an_action(seeds):
     for seed in seeds:
         expected = outcomes(spec_with_body(seed, "action once when not ran:"))

@@ -42,7 +42,7 @@ def truths(system: System, state: State) -> list[object]:
     return found
 
 
-@pytest.mark.parametrize("seeds", [range(12), *further_seeds(12, 50)])
+@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 50)])
 def test_normalisation_changes_no_step_and_no_property(seeds) -> None:
     clocked = [system for system in systems(seeds, Features(stamps=True, depth=1)) if layout_of(system).clocked]
     assert len(clocked) >= len(seeds) // 3
@@ -73,7 +73,7 @@ def assert_commutes_with_normalisation(system: System) -> None:
         }
 
 
-@pytest.mark.parametrize("seeds", [range(12), *further_seeds(12, 50)])
+@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 50)])
 def test_permutations_map_steps_to_steps(seeds) -> None:
     # No failures: which of several failures a quantifier reports may depend on the order of the processes.
     generated = systems(seeds, Features(failing=False))
@@ -83,7 +83,7 @@ def test_permutations_map_steps_to_steps(seeds) -> None:
         assert_commutes_with_permutations(system)
 
 
-@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_permutations_preserve_the_values_of_formulas(seeds) -> None:
     for seed in seeds:
         assert_commutes_with_permutations(system_of(random_formulas(seed, 10, failing=False)))
@@ -113,7 +113,7 @@ def assert_commutes_with_permutations(system: System) -> None:
                 known |= level
 
 
-@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_a_step_property_without_old_is_its_value_on_a_stuttering_step(seeds) -> None:
     """Dead-message elimination checks this form as an invariant, so it must not read a previous state."""
     for seed in seeds:

@@ -26,14 +26,14 @@ MAX_STATES = 50_000
 MAX_TIMED_STATES = 8_000
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_steps_and_shortest_violations_equal_those_of_the_oracle(seeds):
     searches = [("auto", "none"), ("auto", "all")]
     complete = [agrees_with_oracle(random_tally_spec(seed), MAX_ORACLE_STATES, searches) for seed in seeds]
     assert sum(complete) > len(seeds) / 4
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 50)])
 def test_liveness_verdicts_equal_those_of_the_oracle(seeds):
     compared = 0
     for seed in seeds:
@@ -49,7 +49,7 @@ def test_liveness_verdicts_equal_those_of_the_oracle(seeds):
     assert compared > len(seeds) / 4
 
 
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_removing_dead_votes_changes_no_result(seeds):
     smaller = 0
     for seed in seeds:
@@ -68,7 +68,7 @@ PROBES = "".join(
 )
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 50)])
 def test_a_pruned_timed_system_keeps_every_violation(seeds):
     """The pruned system is searched directly, since an exact search would hide a lost run."""
     limits = Limits(max_states=MAX_TIMED_STATES)

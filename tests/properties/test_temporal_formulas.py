@@ -48,7 +48,7 @@ def assert_agreement(texts):
     assert seen[False]
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 15)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 15)])
 def test_verdicts_on_cyclic_protocols_match_the_oracle(seeds):
     assert_agreement(random_cyclic_spec(seed, 6) for seed in seeds)
 
@@ -77,7 +77,7 @@ def test_verdicts_on_quorum_handlers_match_the_oracle(seeds):
     assert_agreement(map(voting_spec, seeds))
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 40)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 40)])
 def test_verdicts_match_brute_force_over_lassos(seeds):
     for seed in seeds:
         text = random_cyclic_spec(seed, 12, is_tiny=True)

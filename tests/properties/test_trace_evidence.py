@@ -92,7 +92,7 @@ def unrelated_events(rng):
     return [*records, *rng.sample(extras, rng.randint(0, len(extras)))]
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(4)
 @seeds(2, 30)
 @pytest.mark.parametrize("name", VIOLATIONS)
 def test_unrelated_events_never_hide_a_violation(name, seeds, tmp_path):
@@ -151,7 +151,7 @@ def overtake(records, rng):
     first["msg"], second["msg"] = second["msg"], first["msg"]
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(1)
 @seeds(2, 25)
 @pytest.mark.parametrize("plant", [change_payload, rename_message, change_variable, overtake])
 def test_conformance_never_accepts_a_changed_run(plant, seeds, tmp_path):

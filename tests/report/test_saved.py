@@ -52,7 +52,7 @@ def test_saved_report_loses_nothing(name):
     assert report_from_json(report_as_json(ALL_REPORTS[name]), "saved.json") == ALL_REPORTS[name]
 
 
-@pytest.mark.sampled(9)
+@pytest.mark.sampled(5)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", ALL_REPORTS)
 def test_report_round_trips_and_matches_its_schema(name):

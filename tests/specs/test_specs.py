@@ -88,7 +88,6 @@ def test_check_is_met_with_the_recorded_counts(name: str, check: str, request: p
     assert report_from_json(report_as_json(report), "saved.json") == report
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", dict(BLOCKS))
 def test_block_results_round_trip(name: str) -> None:
     report = dscheck.check(SPECS / f"{name}.dsc", checks=[block for owner, block in BLOCKS if owner == name])

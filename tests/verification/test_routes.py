@@ -97,7 +97,7 @@ def test_no_violation_passes_and_no_healthy_story_is_rejected(case, tmp_path):
 
 
 @pytest.mark.parametrize(
-    "seeds", [pytest.param(range(4), marks=pytest.mark.second_tier, id="few"), *further_seeds(4, 40)]
+    "seeds", [pytest.param(range(2), marks=pytest.mark.second_tier, id="few"), *further_seeds(2, 40)]
 )
 def test_container_and_length_change_no_verdict(seeds, tmp_path):
     every_case = (Case(*choices) for choices in product(STORIES, ROUTES, HABITS, CONTAINERS, PADDINGS))

@@ -36,7 +36,7 @@ def cells():
         yield pytest.param(kind, defect, id=f"{kind}-{defect}", marks=marks)
 
 
-@pytest.mark.sampled(20)
+@pytest.mark.sampled(10)
 @pytest.mark.parametrize(("kind", "defect"), list(cells()))
 def test_defect_is_found_unless_the_manual_excuses_it(tmp_path, kind, defect):
     reason = reason_to_pass(kind, defect)
@@ -46,6 +46,7 @@ def test_defect_is_found_unless_the_manual_excuses_it(tmp_path, kind, defect):
     assert bool(summary.remarks) == (reason == "duplicates")
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("kind", WORKLOADS)
 @pytest.mark.parametrize("seed", range(3))

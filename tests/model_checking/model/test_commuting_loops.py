@@ -173,7 +173,7 @@ def test_a_function_whose_total_can_fall_within_a_longer_sum_has_no_symmetry():
     assert system_of(text).symmetric == set()
 
 
-@pytest.mark.parametrize("seeds", [pytest.param(range(40), marks=pytest.mark.second_tier), *further_seeds(500, 100)])
+@pytest.mark.parametrize("seeds", [pytest.param(range(20), marks=pytest.mark.second_tier), *further_seeds(500, 100)])
 def test_a_generated_loop_is_refused_or_equals_python_in_every_order(seeds):
     accepted = [compare_with_python(*random_loop(seed), in_function=seed % 2 == 1) is not None for seed in seeds]
     assert len(seeds) / 4 < sum(accepted) < len(seeds)
@@ -382,6 +382,6 @@ def test_a_local_keeps_its_cell_where_copies_would_multiply(branch):
     assert violated(system) == set()
 
 
-@pytest.mark.parametrize("seeds", [pytest.param(range(25), marks=pytest.mark.second_tier), *further_seeds(0, 100)])
+@pytest.mark.parametrize("seeds", [pytest.param(range(13), marks=pytest.mark.second_tier), *further_seeds(0, 100)])
 def test_generated_locals_agree_with_the_oracle(seeds):
     assert all(agrees_with_oracle(random_body_with_locals(seed), 100) for seed in seeds)

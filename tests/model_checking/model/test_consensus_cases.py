@@ -71,7 +71,7 @@ CERTIFICATES = [
 ]
 
 
-@pytest.mark.sampled(20)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("engine", ["auto", "definition"])
 @pytest.mark.parametrize("case", sorted(CASES.glob("*.dsc")), ids=lambda path: path.stem)
 def test_a_case_meets_its_expectations(case, engine):
@@ -140,6 +140,7 @@ def test_unbounded_resending_adds_no_states_for_liveness():
     assert one.statistics.states == other.statistics.states
 
 
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("order", ["unordered", "fifo"])
 @pytest.mark.parametrize("apart", [False, True])
 @pytest.mark.parametrize(("senders", "code"), [((0, 2), 0), ((None, 0), 0), ((0,), 1), ((None,), 1), ((0, 0), 1)])

@@ -51,6 +51,7 @@ def system(full, body="pass", reply="send Pong to q", order="unordered", capacit
     return lower(checked, plans_of(checked, {})[0].configuration)
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("order", ["fifo", "unordered"])
 @pytest.mark.parametrize("body", BODIES)

@@ -27,7 +27,7 @@ def agrees(seed):
     return agrees_with_oracle(random_computation_spec(seed), 150, SEARCHES)
 
 
-@pytest.mark.parametrize("seeds", [few(range(3)), *further_seeds(3, 20)])
+@pytest.mark.parametrize("seeds", [few(range(2)), *further_seeds(2, 20)])
 def test_protocols_agree_with_the_oracle(seeds):
     assert_exercised(agrees, seeds, witness=0)
 
@@ -103,6 +103,6 @@ process Caller:
 final: true"""
 
 
-@pytest.mark.parametrize("seeds", [few(range(10)), *further_seeds(10, 100)])
+@pytest.mark.parametrize("seeds", [few(range(5)), *further_seeds(5, 100)])
 def test_functions_agree_with_python(seeds):
     assert_exercised(agrees_with_python, seeds, witness=0)

@@ -230,7 +230,7 @@ check all: N = every expect holds
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_generated_protocols_agree_with_the_oracle(seeds):
     texts = with_dropping_cuts(lambda seed: random_spec(seed, EVERYTHING), 10 * seeds[0])
     for text in islice(texts, len(seeds)):

@@ -20,7 +20,7 @@ MODES = [
 ]
 
 
-@pytest.mark.sampled(50)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize(("engine", "reduce"), MODES)
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
 def test_every_expectation_is_met(path, engine, reduce):

@@ -86,7 +86,7 @@ def violated(text):
     return set(result.violations)
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("opening", [1, 6], ids=["late votes", "early votes"])
 @pytest.mark.parametrize("fault", FAULTS)

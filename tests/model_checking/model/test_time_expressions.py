@@ -126,7 +126,6 @@ def node(**bodies):
     return NODE.format(**dict.fromkeys(("start", "timeout", "receive", "recover"), "pass") | bodies)
 
 
-@pytest.mark.sampled(6)
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("bodies", "check"),

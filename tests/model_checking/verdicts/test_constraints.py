@@ -87,7 +87,7 @@ def test_tlc_agrees(tmp_path):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 85)])
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 85)])
 def test_the_oracle_agrees(seeds):
     pruned = 0
     for seed in seeds:

@@ -157,14 +157,14 @@ def test_a_parameter_outside_a_range_that_settings_can_change_is_vacuous(values)
     ]
 
 
-@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
 def test_every_printed_label_denotes_its_step(seeds):
     for seed in seeds:
         features = [*FEATURE_SETS.values(), replace(EVERYTHING, quorums=True)]
         assert_labels_denote_their_steps(system_of(random_spec(seed, features[seed % len(features)])), seed)
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 50)])
 def test_every_label_of_a_quorum_of_ordinary_messages_denotes_its_step(seeds):
     for seed in seeds:
         assert_labels_denote_their_steps(system_of(random_tally_spec(seed)), seed)

@@ -151,7 +151,7 @@ def test_an_explorer_run_is_saved_with_its_initial_state():
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 45)])
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 45)])
 def test_generated_counterexamples_replay(seeds):
     for seed in seeds:
         text = random_spec(seed, list(FEATURE_SETS.values())[seed % len(FEATURE_SETS)])

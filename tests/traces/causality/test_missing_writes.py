@@ -89,7 +89,7 @@ def can_be_completed(events):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 100)])
+@pytest.mark.parametrize("seeds", [range(5), *further_seeds(5, 100)])
 def test_gaps_are_accepted_exactly_if_some_contexts_fit(seeds):
     for seed in seeds:
         events = random_store(random.Random(seed))

@@ -25,7 +25,7 @@ from tests.support.oracles.versions import broken_rule, mutate, random_trace
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 25)])
+@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 25)])
 def test_a_trace_that_breaks_a_rule_gets_no_plain_acceptance(seeds):
     for seed in seeds:
         rng = random.Random(seed)

@@ -471,6 +471,7 @@ FIELDS = (
 )
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("skips", [True, False])
 @pytest.mark.parametrize("case", WINDOWS)
@@ -528,7 +529,7 @@ def exported(form, steps):
     )
 
 
-@pytest.mark.sampled(40)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("form", EXPORTS)
 @pytest.mark.parametrize("case", STACKS)

@@ -363,6 +363,7 @@ def test_merging_leaves_the_callers_traces_unchanged(tmp_path: Path, name: str) 
     assert dscheck.verify(traces, initial=0).ok
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("untimed", [(), (0,), (1,), (2,), (3,), (1, 2)])
 @pytest.mark.parametrize("first_seq", [None, 3])

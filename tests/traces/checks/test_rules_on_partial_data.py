@@ -152,6 +152,7 @@ def test_reported_leader_without_role_or_term_is_not_accepted():
     assert verify("single-leader", events).outcome == "unknown"
 
 
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("fields", only_first([(), ("ts",), ("lc",), ("vc",), ("ts", "lc", "vc")]))
 @pytest.mark.parametrize("seed", only_first(range(8)))
 def test_valid_flooding_without_peers_is_accepted(seed, fields):

@@ -140,7 +140,7 @@ def finding_for(calls, model):
 
 
 @pytest.mark.sampled(3)
-@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 200)])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 200)])
 @pytest.mark.parametrize("model", MODELS)
 def test_one_corrupted_result_is_never_accepted(model, seeds):
     for seed in seeds:

@@ -55,7 +55,7 @@ def interpretation(trace, options):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(200), *further_seeds(200, 2800)], ids=len)
+@pytest.mark.parametrize("seeds", [range(100), *further_seeds(100, 2800)], ids=len)
 def test_shapes_preserve_calls_counts_and_omissions(seeds, monkeypatch):
     for seed in seeds:
         rng = Random(seed)

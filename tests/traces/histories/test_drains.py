@@ -64,7 +64,7 @@ def has_order(lines):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(25), *further_seeds(25, 1500)], ids=len)
+@pytest.mark.parametrize("seeds", [range(13), *further_seeds(13, 1500)], ids=len)
 def test_drains_agree_with_brute_force(seeds):
     outcomes = Counter()
     for seed in seeds:

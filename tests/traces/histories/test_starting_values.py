@@ -91,6 +91,7 @@ OF_STORES = {
 }
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("check", CHECKS)
 @pytest.mark.parametrize(("calls", "outcome"), OF_REGISTERS.values(), ids=OF_REGISTERS)

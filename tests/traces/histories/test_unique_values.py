@@ -72,7 +72,7 @@ def test_special_case_agrees_with_brute_force(kind, seeds):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(15), *further_seeds(15, 590)], ids=len)
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 590)], ids=len)
 @pytest.mark.parametrize("kind", ["queue", "stack", "string"])
 def test_special_case_agrees_with_search_on_prefixes(kind, seeds):
     for seed in seeds:

@@ -265,7 +265,7 @@ def _is_in_bounds(read, updates, is_fresh):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(30), *further_seeds(30, 2000)], ids=len)
+@pytest.mark.parametrize("seeds", [range(15), *further_seeds(15, 2000)], ids=len)
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_workload_agrees_with_its_rules(workload, seeds):
     options = VerifyOptions(workload=workload, initial=10 if workload.startswith("bank") else None)

@@ -181,7 +181,7 @@ def verified(folder, rules, logs, **options):
     return report
 
 
-@pytest.mark.sampled(50)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("is_long", [False, pytest.param(True, marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize(("logs", "outcome"), tiered(FOLDERS.values()), ids=FOLDERS)
 def test_file_for_each_node(tmp_path, logs, outcome, is_long):
@@ -190,6 +190,7 @@ def test_file_for_each_node(tmp_path, logs, outcome, is_long):
     assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("form", tiered([default("dated"), ("undated",), ("long",)]))
 @pytest.mark.parametrize("start", tiered([("node {node} ",), default("{node} ")]))
 @pytest.mark.parametrize(("lines", "outcome"), tiered(SHARED_LOGS.values()), ids=SHARED_LOGS)
@@ -228,7 +229,7 @@ def test_crash_of_the_holder_of_a_lease(tmp_path, logs, lease, outcome):
     assert report.outcome == outcome, str(report)
 
 
-@pytest.mark.sampled(12)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("is_long", [False, pytest.param(True, marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize(

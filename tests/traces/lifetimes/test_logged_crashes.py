@@ -59,6 +59,7 @@ def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> 
     ]
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("steps", "outcome"),

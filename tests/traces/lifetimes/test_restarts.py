@@ -115,7 +115,7 @@ def outcome_of(report) -> str:
     return "warned" if has_warning else report.outcome
 
 
-@pytest.mark.sampled(50)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize(("rules", "wordings"), tiered([default("", FIELDS), (RULES, {})]), ids=["fields", "rules"])
 @pytest.mark.parametrize(("steps", "outcome"), tiered(CASES.values()), ids=CASES)
 def test_end_of_a_killed_process(tmp_path, steps, outcome, rules, wordings):

@@ -43,7 +43,7 @@ def compare(seed: int, folder: Path, formula: tuple[str, str] | None = None) -> 
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(40), *further_seeds(40, 632)], ids=len)
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 632)], ids=len)
 def test_verdicts_agree_with_all_interleavings(seeds: range, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     outcomes: Counter[str] = Counter()
     for seed in seeds:

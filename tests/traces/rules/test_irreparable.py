@@ -146,7 +146,7 @@ def compare(seed: int, folder: Path) -> str:
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(40), *further_seeds(40, 600)], ids=len)
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 600)], ids=len)
 def test_marked_violations_remain_in_random_extensions(seeds, tmp_path):
     outcomes = Counter(compare(seed, tmp_path) for seed in seeds)
     print(outcomes)

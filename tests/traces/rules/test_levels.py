@@ -73,7 +73,6 @@ CASES = {
 }
 
 
-@pytest.mark.sampled(6)
 @pytest.mark.parametrize("name", one_healthy(CASES))
 def test_verdict(tmp_path: Path, name: str) -> None:
     rules, log, expected = CASES[name]

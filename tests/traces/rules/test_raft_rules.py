@@ -181,7 +181,7 @@ def test_index_is_skipped_only_at_a_start_or_a_snapshot(tmp_path, lines, is_heal
     assert failures(tmp_path, log, with_only("no_skip")) == (set() if is_healthy else {"no_skip"})
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("rules", [RULES, WITHOUT_TERM], ids=["as shipped", "wins without a term"])
 @pytest.mark.parametrize(

@@ -136,7 +136,7 @@ def test_long_log_that_is_read_in_blocks(tmp_path, logger):
     assert verdict(tmp_path, lines, EVENTS + PAIRS + DEADLINE) == "warned"
 
 
-@pytest.mark.sampled(10)
+@pytest.mark.sampled(5)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("seed", range(40))
 def test_verdict_without_a_warning_is_true(tmp_path, seed):

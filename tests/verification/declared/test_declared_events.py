@@ -379,7 +379,7 @@ def random_events(rng: random.Random) -> list[tuple[str, dict]]:
     return events
 
 
-@pytest.mark.sampled(10)
+@pytest.mark.sampled(5)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("seed", range(30))
 def test_lines_spread_over_files_are_rejected_like_their_native_trace(tmp_path: Path, seed: int) -> None:

@@ -14,8 +14,11 @@ import dscheck
 from dscheck.cli.verify import parse_options
 from dscheck.traces.account import AssumptionKind
 from dscheck.verification.runner.verification import verify
+from tests.support.fixtures.tiered_cases import default, tiered
 
-TWINS = pytest.mark.parametrize(("clock", "outcome"), [(7, "accepted"), (5, "rejected")], ids=["healthy", "faulty"])
+TWINS = pytest.mark.parametrize(
+    ("clock", "outcome"), tiered([(7, "accepted"), default(5, "rejected")]), ids=["healthy", "faulty"]
+)
 
 
 def same(first, second):

@@ -22,7 +22,15 @@ NEED_A_COMMAND = {
 PAIRS = [path for path in sorted(FOLDER.glob("*_*.*.*")) if not path.name.startswith(("lookalike", REFUSED))]
 
 
-@pytest.mark.parametrize("path", PAIRS, ids=lambda path: path.stem)
+def can_show_a_wrong_pass(path):
+    return ".faulty." in path.name or path.stem in NEED_A_COMMAND
+
+
+@pytest.mark.parametrize(
+    "path",
+    [pytest.param(path, marks=() if can_show_a_wrong_pass(path) else pytest.mark.second_tier) for path in PAIRS],
+    ids=lambda path: path.stem,
+)
 def test_verdict(path):
     report = dscheck.verify(path, context=0)
     is_faulty = ".faulty." in path.name
@@ -43,7 +51,7 @@ def test_two_lists_with_one_name_are_refused():
     assert dscheck.verify(FOLDER / f"{REFUSED}.healthy.json").exit_code() == 2
 
 
-@pytest.mark.sampled(40)
+@pytest.mark.sampled(25)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("path", [path for path in PAIRS if path.stem not in NEED_A_COMMAND], ids=lambda one: one.stem)
 @pytest.mark.parametrize("converted", ["recognized.map", "converted.jsonl"])

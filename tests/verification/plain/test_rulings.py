@@ -13,6 +13,7 @@ import pytest
 from dscheck.cli.commands import run
 from dscheck.cli.verify import parse_options
 from dscheck.verification.runner.verification import verify
+from tests.support.fixtures.tiered_cases import one_healthy
 
 HANDOVER = "a:lock_acquired; a:lock_released; b:lock_acquired; b:lock_released; a:lock_acquired"
 PING = "a:send to=b lamport=5; b:recv from=a lamport=6"
@@ -414,7 +415,7 @@ def summary(report):
     return f"{report.outcome} with a warning" if has_warning else str(report.outcome)
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", one_healthy(CASES))
 def test_ruling(name, tmp_path):
     lines, expected = CASES[name]
     first, _, second = expected.partition(" -> ")

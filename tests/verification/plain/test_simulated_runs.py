@@ -6,6 +6,7 @@ import pytest
 
 import dscheck
 from tests.support.fixtures.sweeps import further_seeds
+from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators import plain_traces
 from tests.support.generators.plain_traces import CONTAINERS, GROUPED_BY_NODE
 
@@ -51,12 +52,12 @@ def compare(topic, seed, folder):
 
 
 @pytest.mark.parametrize("topic", TOPICS)
-def test_a_healthy_and_a_faulty_run(topic, tmp_path):
-    for seed in range(2):
-        compare(topic, seed, tmp_path / str(seed))
+@pytest.mark.parametrize("seed", tiered([(0,), default(1)]), ids=["healthy", "faulty"])
+def test_a_healthy_and_a_faulty_run(topic, seed, tmp_path):
+    compare(topic, seed, tmp_path)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(1)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("topic", TOPICS)
 @pytest.mark.parametrize("seeds", [range(2, 6), *further_seeds(6, 24)])

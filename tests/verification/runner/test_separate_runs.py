@@ -51,7 +51,7 @@ def without_hints(monkeypatch):
     monkeypatch.setattr(trial_merge, "_shared_subjects", lambda *_: frozenset())
 
 
-@pytest.mark.sampled(20)
+@pytest.mark.sampled(10)
 @pytest.mark.second_tier
 @pytest.mark.usefixtures("without_hints")
 @pytest.mark.parametrize("seed", range(40))

@@ -11,6 +11,7 @@ from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.templates.listing import listing
 from tests.support.fixtures.sentence_logs import drafted, followed, verified
+from tests.support.fixtures.tiered_cases import default, tiered
 
 LOCK = "--word 'P{node} enters=acquire' --word 'P{node} leaves=release'"
 RELEASE_FIRST = "--word 'P{node} leaves=release' --word 'P{node} enters=acquire'"
@@ -313,7 +314,7 @@ def test_a_bad_word_is_refused_with_its_position_and_a_remedy(tmp_path, word, co
         "worker {node} \a{verb} \x1b lock",
     ],
 )
-@pytest.mark.parametrize(("steps", "code"), [(TURNS, 0), (OVERLAP, 1)], ids=["healthy", "faulty"])
+@pytest.mark.parametrize(("steps", "code"), tiered([(TURNS, 0), default(OVERLAP, 1)]), ids=["healthy", "faulty"])
 def test_the_draft_of_an_awkward_line_runs_and_matches(tmp_path, wording, steps, code):
     texts = (wording.format(node=step[1], verb="Acquired" if "enters" in step else "Released") for step in steps)
     report = verified(written(tmp_path, (f"2027-01-03 10:00:{at:02},120 INFO {text}" for at, text in enumerate(texts))))

@@ -261,6 +261,7 @@ def test_an_unknown_command_format_is_reported(saved: Path, error_of: Callable[.
     assert "was written by dscheck 9.9" in error_of("resume", saved)
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["command.json", "01-01-everything/state.json"])
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"dscheck": "0"}'])

@@ -48,7 +48,7 @@ def natively(system: System, way: NativeOptions, **more) -> Exploration:
     return exploration
 
 
-@pytest.mark.sampled(60)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("way", WAYS, ids=options_id)
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_results_agree_with_the_reference(name: str, way: NativeOptions) -> None:

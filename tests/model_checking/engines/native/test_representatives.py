@@ -158,7 +158,6 @@ def random_value(domain, random):
     return random.choice(list(members(domain)))
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.parametrize(
     ("sizes", "threads"),
     tiered(

@@ -322,7 +322,7 @@ def test_an_overflow_of_the_model_ends_the_search(runtime: Runtime) -> None:
 # --- checkpoints -----------------------------------------------------------------------------------
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.each_row_once
 @STORES
 @pytest.mark.parametrize(("workers", "later"), [(1, 1), (1, 3), (3, 1), (2, 4)])
 @pytest.mark.parametrize("weighs", [False, True])

@@ -215,7 +215,7 @@ def test_workers_share_dead_messages_and_symmetry(name, searches):
     assert has_shared(searches)
 
 
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", FEATURE_SETS)
 @pytest.mark.parametrize("generate", [random_spec, random_liveness_spec])

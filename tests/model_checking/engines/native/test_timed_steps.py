@@ -161,7 +161,7 @@ def test_two_workers_agree_with_unmarked_steps(name, depth):
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds",
-    [range(6), *further_seeds(6, 100)],
+    [range(3), *further_seeds(3, 100)],
 )
 def test_generated_protocols_agree_with_unmarked_steps(seeds):
     compared = 0

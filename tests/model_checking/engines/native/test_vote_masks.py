@@ -77,7 +77,7 @@ def assert_same_graph(system, reduce):
     assert searched(system, reduce, 2) == expected
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["none", "symmetry"])
 @pytest.mark.parametrize("variant", VARIANTS)
@@ -128,6 +128,6 @@ def compare_seed(seed):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(7), *further_seeds(7, 14)])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 14)])
 def test_masks_keep_all_counts_of_generated_protocols(seeds):
     assert sum(map(compare_seed, seeds)) > 0

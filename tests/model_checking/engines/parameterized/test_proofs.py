@@ -124,6 +124,7 @@ check all: N = every, faults.torn = {torn} expect holds
 """
 
 
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("hook", ["start", "recover"])
 @pytest.mark.parametrize(
     ("claim", "torn", "outcome"),

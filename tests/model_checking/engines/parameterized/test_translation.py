@@ -345,7 +345,7 @@ def translatable_part(text):
     return text
 
 
-@pytest.mark.parametrize("seeds", [range(5), *further_seeds(0, 30)])
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(0, 30)])
 def test_generated_protocols(seeds):
     is_thorough = len(seeds) > 10
     assert sum(compared(translatable_part(generated(seed)), 30, thorough=is_thorough) for seed in seeds) > 0

@@ -68,7 +68,7 @@ CHANGED = [
 ]
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("engine", ["auto", "definition"])
 @pytest.mark.parametrize("case", CASES, ids=lambda path: path.stem)

@@ -112,7 +112,7 @@ def by_enumeration(actions):
     return (min(probabilities), most_likely), (min(costs), inf if is_unbounded else max(costs))
 
 
-@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 200)])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 200)])
 def test_fractions_are_exact_and_bounds_enclose_them(seeds):
     finite = 0
     for seed in seeds:

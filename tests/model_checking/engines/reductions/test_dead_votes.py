@@ -100,7 +100,6 @@ def assert_same_steps(name):
     assert_bisimilar(case(name))
 
 
-@pytest.mark.sampled(6)
 @pytest.mark.parametrize(
     "name", [name if name in QUICK_TRAPS else pytest.param(name, marks=pytest.mark.second_tier) for name in TRAPS]
 )
@@ -150,7 +149,7 @@ def test_generated_liveness_checks_keep_every_step(seed, fast):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 50)])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 50)])
 def test_generated_protocols_have_the_unreduced_results(seeds, tmp_path):
     labels = [label for seed in seeds for label in compare_seed(seed, tmp_path)]
     assert "has fewer states" in labels

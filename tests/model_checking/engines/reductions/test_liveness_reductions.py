@@ -94,7 +94,7 @@ def compare(seeds):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 100)])
+@pytest.mark.parametrize("seeds", [range(5), *further_seeds(5, 100)])
 def test_reduced_and_unreduced_searches_agree_on_generated_protocols(seeds):
     seen = compare(seeds)
     assert seen["symmetry"] == len(seeds)
@@ -146,7 +146,7 @@ def test_dead_variable_that_takes_too_long_to_recur_is_kept(monkeypatch):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 50)])
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 50)])
 def test_dead_variables_keep_verdicts_of_general_formulas(seeds):
     dead = "    var turns: 0..2 = 0\n    strong fair action turn when x == 1: turns = (turns + 1) % 3\n    var x:"
     for seed in seeds:

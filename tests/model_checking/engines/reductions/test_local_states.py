@@ -47,7 +47,7 @@ def assert_all_ways_agree(system):
         assert or_refusal(order_of, system, 0, NativeLocalStepper) == or_refusal(order_of, system)
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(4)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(1, 12))])
 @pytest.mark.parametrize("protocol", [random_protocol, racing_protocol])

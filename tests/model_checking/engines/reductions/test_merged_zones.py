@@ -120,7 +120,7 @@ def test_a_checkpoint_of_merged_zones_resumes_with_the_same_counts(reduce, tmp_p
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds",
-    [range(3), *further_seeds(100_000, 100)],
+    [range(2), *further_seeds(100_000, 100)],
 )
 def test_merged_zones_agree_with_exact_ones_on_generated_protocols(seeds):
     proofs = 0

@@ -211,7 +211,6 @@ def test_a_run_that_the_real_system_lacks_is_not_lifted():
         lift_runs(real, reduced, explore_system(reduced, "definition"), lambda state: state)
 
 
-@pytest.mark.sampled(5)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("spec", SPECS, ids=lambda path: path.stem)
 def test_expectations_are_met_with_all_reductions(spec):

@@ -69,7 +69,7 @@ def test_messages_stay_if_the_time_of_a_step_is_observed(name):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(6), *further_seeds(6, 25)])
+@pytest.mark.parametrize("seeds", [range(3), *further_seeds(3, 25)])
 def test_proofs_agree_with_the_unreduced_search_on_generated_protocols(seeds):
     assert sweep(seeds)["dead"]
 

@@ -9,7 +9,7 @@ pytestmark = pytest.mark.second_tier
 
 
 @pytest.mark.usefixtures("backend")
-@pytest.mark.parametrize("seeds", [pytest.param(range(6), id="quick"), *further_seeds(0, 50)])
+@pytest.mark.parametrize("seeds", [pytest.param(range(3), id="quick"), *further_seeds(0, 50)])
 def test_proof_agrees_with_the_exact_search(seeds):
     labels = [compare_seed(seed) for seed in seeds]
     assert 2 * sum(label in DECIDED for label in labels) >= len(labels)

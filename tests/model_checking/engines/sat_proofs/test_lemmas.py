@@ -66,6 +66,6 @@ def test_condition_whose_negation_a_guard_needs_has_no_lemma():
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [pytest.param(range(3), id="quick"), *further_seeds(0, 40)])
+@pytest.mark.parametrize("seeds", [pytest.param(range(2), id="quick"), *further_seeds(0, 40)])
 def test_random_runs_satisfy_every_lemma(seeds):
     assert any([check_seed(seed) for seed in seeds])  # noqa: C419 - every seed must run

@@ -139,6 +139,7 @@ def test_cycle_is_found_when_the_store_is_full():
     assert (result.end, result.outcomes["served"]) == (SearchEnd.MAX_MEMORY, Outcome.VIOLATED)
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("claim", DEEP_CLAIMS)
 @pytest.mark.parametrize("reduce", ["none", "symmetry"])

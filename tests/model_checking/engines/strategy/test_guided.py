@@ -42,7 +42,7 @@ def counterexample(result, name):
     return next(run for run in result.counterexamples if run.property == name)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("search", ["guided", "auto"])
 @pytest.mark.parametrize(("name", "length"), [("low", 40), ("slow", 40), ("range", 42)])
@@ -120,7 +120,7 @@ def test_invalid_options_are_rejected(options):
 @pytest.mark.sampled(1)
 @pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["none", "values,symmetry"])
-@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 95)])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 95)])
 def test_guided_search_alone_agrees_with_breadth_first_search(seeds, reduce):
     for seed in seeds:
         system = system_of(random_spec(seed, list(FEATURE_SETS.values())[seed % len(FEATURE_SETS)]))

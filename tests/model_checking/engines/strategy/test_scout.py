@@ -352,7 +352,7 @@ def test_the_scout_saves_nothing(tmp_path):
     assert saved_states(tmp_path / "auto") > 0
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     "options",

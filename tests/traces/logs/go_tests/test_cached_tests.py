@@ -263,6 +263,7 @@ def test_converted_trace_has_the_times_of_the_logger(tmp_path):
     assert dscheck.verify(converted, lease="1s").outcome == "rejected"
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["native", "itf"])
 @pytest.mark.parametrize(

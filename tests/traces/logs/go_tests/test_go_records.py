@@ -119,6 +119,7 @@ def test_time_of_the_record_orders_fields(tmp_path):
     assert checked(tmp_path, records([RUN, *(f"{SLOG} {claim}\n" for claim in claims)])).ok
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("is_long", [False, True])
 @pytest.mark.parametrize("name", [name for name, case in CASES.items() if "=== RUN" not in "".join(case[1])])

@@ -358,6 +358,7 @@ def test_plain_pairs_agree_with_the_tokenizer():
 LEADERS = 'event won = "won term {term}" as "role=leader term={term}"\n'
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize(("second", "outcome"), [("n1", "accepted"), ("n2", "rejected")])
 @pytest.mark.parametrize(

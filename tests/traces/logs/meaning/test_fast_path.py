@@ -18,7 +18,7 @@ from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, o
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(40), *further_seeds(40, 992)])
+@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 992)])
 @pytest.mark.parametrize(("generate", "form"), [(random_log, "log"), (random_text_log, "text")], ids=["log", "text"])
 def test_fast_path_agrees_with_general_reader(seeds: range, generate, form: str) -> None:
     with_events = 0
@@ -143,6 +143,7 @@ def test_query_selects_every_line_that_its_expression_matches() -> None:
     assert narrowed > 100
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("mapping", [None, MAPPINGS[2]], ids=["native fields", "mapping"])
 @pytest.mark.parametrize("prefix", PREFIXES[:3], ids=["no prefix", "compose", "kubectl"])

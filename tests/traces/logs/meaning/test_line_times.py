@@ -45,6 +45,7 @@ def outcome_of(folder, layout, steps, files=("ab",), **options):
     return dscheck.verify(folder, **options).outcome
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("files", [("ab",), ("a", "b")], ids=len)
 @pytest.mark.parametrize("layout", [TEXT, UNIX, JSON], ids=["text", "unix", "json"])
@@ -53,6 +54,7 @@ def test_stamp_of_a_request_is_no_clock(files, layout, steps, outcome, tmp_path)
     assert outcome_of(tmp_path, layout, steps, files) == outcome
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("files", [("ab",), ("a", "b")], ids=len)
 @pytest.mark.parametrize("layout", [TEXT, JSON], ids=["text", "json"])

@@ -140,7 +140,7 @@ def test_event_that_a_runtime_has_split_is_found_among_unread_lines(tmp_path):
     assert seen_by_rules(path, rules, EARLY) == seen_by_rules(path, rules, NEVER)
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("envelope", ENVELOPES[1:], ids=["bare", "compose", "cri", "docker"])
 @pytest.mark.parametrize("layout", [LAYOUTS[0], LAYOUTS[2]], ids=["json", "logfmt"])
@@ -191,7 +191,7 @@ def test_plans_of_ever_new_shapes_are_forgotten(monkeypatch):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 100)])
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 100)])
 def test_copied_events_are_those_of_the_general_reader(seeds):
     with_events = 0
     for seed in seeds:
@@ -206,7 +206,7 @@ def test_copied_events_are_those_of_the_general_reader(seeds):
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 100)])
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 100)])
 def test_rules_see_the_events_of_the_general_reader(seeds, tmp_path):
     path = tmp_path / "all.log"
     for seed in seeds:

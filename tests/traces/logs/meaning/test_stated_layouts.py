@@ -58,6 +58,7 @@ def timed(layout, steps):
     return [(START + timedelta(seconds=at)).strftime(layout).replace("TEXT", text) for at, text in steps]
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("layout", TIMED)
 @pytest.mark.parametrize(("seconds", "outcome"), [(20, "accepted"), (65, "rejected")])
@@ -69,7 +70,7 @@ def test_proposed_time_decides_a_rule(layout, seconds, outcome, verify):
         assert verify(lines, rules=IN_TIME, **options).outcome == outcome
 
 
-@pytest.mark.sampled(14)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("layout", TIMED)
 @pytest.mark.parametrize("rules", [None, 'event step = "hold={hold}" as "lock=L hold={hold}"\n'])

@@ -109,7 +109,7 @@ WRITERS = [
 ]
 
 
-@pytest.mark.sampled(25)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("form", [*EXPORTS, dotted_log, nested_log, table])
 @pytest.mark.parametrize(("shared", "key", "are_two"), WRITERS, ids=str)
@@ -324,7 +324,7 @@ def election(second, namespace):
     return [(second, pod("db-1", namespace), "role=follower term=2"), (second + 1, pod("db-0", namespace), LEADS)]
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("form", [loki, fluent_bit, dotted_log, nested_log, table])
 @pytest.mark.parametrize("names", [("a.log", "b.log"), ("a.log.1", "a.log")])

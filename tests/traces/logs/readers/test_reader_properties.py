@@ -53,7 +53,7 @@ def read_or_refuse(text: bytes | str, name: str | None, options: ReadOptions) ->
             assert event.place.line >= 1 or event.place.file != "log"
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("name", FORMATS)
 @settings(max_examples=40, deadline=None)
 @given(text=st.binary(max_size=200) | st.text(max_size=200))
@@ -118,7 +118,7 @@ def damaged(draw: st.DrawFn, text: str) -> str:
     return "\n".join(lines)
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("name", FORMATS)
 @settings(max_examples=30, deadline=None)
 @given(data=st.data())

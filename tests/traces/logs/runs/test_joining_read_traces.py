@@ -212,6 +212,7 @@ def test_traces_that_were_read_from_the_same_names_keep_their_own_rotations(
         assert [dscheck.verify(one).exit_code() for one in ([*others, *falling], [*falling, *others])] == [1, 1]
 
 
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("earlier", [[], [HEADER, clock(1), HEADER]])
 @pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["x.log.1", "./x.log.1", "x.log.1.gz", "x.1.log", "x.log"])

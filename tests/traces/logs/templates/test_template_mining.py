@@ -116,7 +116,7 @@ def generated_messages(chance: random.Random) -> list[str]:
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(20), *further_seeds(20, 200)])
+@pytest.mark.parametrize("seeds", [range(10), *further_seeds(10, 200)])
 def test_every_template_can_be_pasted_and_matches_its_messages(seeds: range) -> None:
     for seed in seeds:
         masks = {message: masked(message) for message in generated_messages(random.Random(seed))}

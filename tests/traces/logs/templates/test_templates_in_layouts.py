@@ -52,7 +52,7 @@ LAYOUTS: dict[str, Callable[[str], str]] = {
 }
 
 
-@pytest.mark.parametrize("seeds", [range(2), *further_seeds(2, 40)], ids=len)
+@pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 40)], ids=len)
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_every_matching_line_is_an_event(layout: str, seeds: range, tmp_path: Path) -> None:
     for seed in seeds:

@@ -12,6 +12,7 @@ from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.templates.open_entries import continuable_lines
 from dscheck.traces.logs.templates.unclear_phrases import read_captures
 from tests.support.fixtures.sweeps import further_seeds
+from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.rule_logs import verdict, verified
 
 ONCE = "rule once: forall a, b in ran: a.job == b.job implies a == b"
@@ -241,7 +242,7 @@ FORMULAS = {
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 200)])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 200)])
 @pytest.mark.parametrize("rule", FORMULAS)
 def test_verdict_is_that_of_every_combination_of_splits(tmp_path, rule, seeds):
     for seed in seeds:
@@ -293,7 +294,8 @@ def test_block_may_end_before_the_next_line_of_any_container():
 @pytest.mark.parametrize("is_long", [False, True])
 @pytest.mark.parametrize("envelope", ["@1 stdout F ", "db-1  | 2025-04-02T08:00:01.001000000Z "])
 @pytest.mark.parametrize(
-    ("rest", "expected"), [("WHERE 9", "unreadable"), ("  WHERE 9", "unreadable"), ("@1 INFO idle", "accepted")]
+    ("rest", "expected"),
+    tiered([default("WHERE 9", "unreadable"), default("  WHERE 9", "unreadable"), ("@1 INFO idle", "accepted")]),
 )
 def test_phrase_goes_on_behind_the_time_of_a_runtime(tmp_path, envelope, rest, expected, is_long):
     event = "@1 INFO ran DELETE"

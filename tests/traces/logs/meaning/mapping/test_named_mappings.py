@@ -94,7 +94,7 @@ def assert_only_the_forgery_is_rejected(name, logs, layout, directory, **options
     return report
 
 
-@pytest.mark.sampled(12)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("layout", [as_files, as_compose, as_syslog, as_journal])
 @pytest.mark.parametrize("name", mapping_names())
 def test_a_saved_failover_is_recognized_and_accepted_unless_forged(name, layout, tmp_path):
@@ -475,6 +475,7 @@ def test_a_timestamp_in_data_is_no_sign_of_life(line, tmp_path):
     assert verify(as_files({"a": [*a, line], "b": b}), tmp_path).ok
 
 
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("message", ["Failed to renew lease", "Attempting to acquire leader lease..."])
 @pytest.mark.parametrize(
     "layout", ['"msg"="{}" "lock"="ns/{}"', r'"{}" lock=\"ns/{}\"', r'{} {{"lock": "ns\/{}"}}', "{} lock: ns/{}"]

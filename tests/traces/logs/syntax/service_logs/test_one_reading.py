@@ -29,6 +29,7 @@ def in_json(node, lock, start, end):
     return [json.dumps({"ts": ts, "node": node, "lock": lock, "hold": ts == start}) for ts in (start, end)]
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("division", ["one file", "merged", "separate"])
 @pytest.mark.parametrize("lock", ["example.com.", "jobs:", "a,", "1.0", "True", "cn=a,ou=b", "a)-b", "f(a))"])
@@ -102,6 +103,7 @@ def test_the_name_in_a_span_is_not_taken_for_that_of_its_event(verified):
     assert verified(lines + bare("a", "x,", 5, 6)).outcome == "accepted"
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("division", ["one file", "merged", "separate"])
 @pytest.mark.parametrize(

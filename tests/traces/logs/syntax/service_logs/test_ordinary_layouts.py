@@ -159,6 +159,7 @@ def test_translation_is_unused_only_if_no_file_uses_it(verify, more, unused):
     assert (result.outcome, sum("log.map:" in note for note in result.notes)) == ("accepted", unused)
 
 
+@pytest.mark.each_row_once
 @pytest.mark.second_tier
 @pytest.mark.parametrize("node", ["node=a ", ""], ids=["of a node", "without a node"])
 @pytest.mark.parametrize(

@@ -40,7 +40,7 @@ def shown(report, paths):
     return "\n".join([*(f"{path.name}:\n{path.read_text()}" for path in paths), str(report)])
 
 
-@pytest.mark.sampled(12)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("seeds", SEEDS)
 @pytest.mark.parametrize("division", DIVISIONS)
 @pytest.mark.parametrize("workload", WORKLOADS)
@@ -57,7 +57,7 @@ def test_no_spelling_gives_a_wrong_verdict(tmp_path, workload, division, seeds):
             assert not any(error.is_fault for error in report.errors), shown(report, paths)
 
 
-@pytest.mark.sampled(14)
+@pytest.mark.each_row_once
 @pytest.mark.parametrize("seeds", SEEDS)
 @pytest.mark.parametrize("division", DIVISIONS)
 @pytest.mark.parametrize("workload", WORKLOADS)
@@ -75,7 +75,7 @@ def test_complete_timestamps_give_the_right_verdict(tmp_path, is_mixed, workload
 
 
 @pytest.mark.sampled(2)
-@pytest.mark.parametrize("seeds", [range(8), *further_seeds(8, 95)])
+@pytest.mark.parametrize("seeds", [range(4), *further_seeds(4, 95)])
 @pytest.mark.parametrize("workload", WINDOW_WORKLOADS)
 def test_no_time_window_gives_a_wrong_verdict(tmp_path, workload, seeds):
     for seed in seeds:
