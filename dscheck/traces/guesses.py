@@ -19,7 +19,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, doubted, unconfirmed, warned
 from dscheck.traces.finding_kinds import FindingKind
 
-R = TypeVar("R")  # another reading of a log, in the form that its check takes, such as a trace
+R_co = TypeVar("R_co", covariant=True)  # another reading of a log, in the form that its check takes, such as a trace
 GUESS = "guess"  # in the data of a finding that `settle` has made unknown, the topic of the guess
 VERDICTS = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
 
@@ -39,7 +39,7 @@ class GuessTopic(StrEnum):
     EVENT = "event"  # what a line says has happened
 
 
-class Alternative(NamedTuple, Generic[R]):
+class Alternative(NamedTuple, Generic[R_co]):
     """Another answer to a guess.
 
     Attributes:
@@ -53,7 +53,7 @@ class Alternative(NamedTuple, Generic[R]):
     """
 
     evidence: Doubt
-    reading: R | None = None
+    reading: R_co | None = None
     statement: Any = None
     must_decide: bool = False
     conflicts: Collection[str] = ()
@@ -61,7 +61,7 @@ class Alternative(NamedTuple, Generic[R]):
     only_warns: str = ""
 
 
-class Guess(NamedTuple, Generic[R]):
+class Guess(NamedTuple, Generic[R_co]):
     """A choice that was made in reading a log, and that no option has stated.
 
     Attributes:
@@ -72,7 +72,7 @@ class Guess(NamedTuple, Generic[R]):
 
     topic: GuessTopic
     kind: str
-    alternatives: Callable[[TraceFinding], Iterable[Alternative[R]]]
+    alternatives: Callable[[TraceFinding], Iterable[Alternative[R_co]]]
     outcomes: Collection[TraceOutcome] = VERDICTS
 
 
@@ -83,7 +83,7 @@ class Settled(NamedTuple):
     statement: Any = None
 
 
-def settle(finding: TraceFinding, guesses: Iterable[Guess[R]], check: Callable[[R], TraceFinding]) -> Settled:
+def settle(finding: TraceFinding, guesses: Iterable[Guess[R_co]], check: Callable[[R_co], TraceFinding]) -> Settled:
     """Return a finding if every alternative gives the same verdict, and otherwise an unknown one.
 
     The guesses vary one at a time. To combine two, let `check` settle the second.
@@ -108,7 +108,7 @@ def settle(finding: TraceFinding, guesses: Iterable[Guess[R]], check: Callable[[
     return Settled(finding)
 
 
-def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Alternative[R]) -> bool:
+def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Alternative[R_co]) -> bool:
     if other.cause is Cause.UNFINISHED or other.kind in alternative.conflicts:
         return True
     if other.outcome in VERDICTS:
@@ -119,7 +119,7 @@ def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Altern
     return alternative.must_decide
 
 
-def _warning(guess: Guess[R], alternative: Alternative[R]) -> Omission:
+def _warning(guess: Guess[R_co], alternative: Alternative[R_co]) -> Omission:
     evidence = alternative.evidence
     if alternative.reading is None:
         return Omission(guess.kind, evidence.problem, evidence.remedy, place=evidence.place)
@@ -127,7 +127,7 @@ def _warning(guess: Guess[R], alternative: Alternative[R]) -> Omission:
     return Omission(FindingKind.OTHER_READING, reason, evidence.remedy, place=evidence.place)
 
 
-def _withheld(verdict: TraceFinding, other: TraceFinding | None, guess: Guess[R], evidence: Doubt) -> TraceFinding:
+def _withheld(verdict: TraceFinding, other: TraceFinding | None, guess: Guess[R_co], evidence: Doubt) -> TraceFinding:
     """Return the unknown finding. After the evidence, it shows the violation in whichever reading has one."""
     shown = verdict if verdict.outcome is TraceOutcome.REJECTED else other
     if shown is not None and shown.reason:

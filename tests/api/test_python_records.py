@@ -143,6 +143,13 @@ def test_the_time_in_extra_is_the_time_of_the_event(key, number, order, times, o
     assert dscheck.verify(as_log([{"message": "starting"}, *records])).outcome == outcome
 
 
+@pytest.mark.parametrize("key", ["ts", "timestamp", "t"])
+@pytest.mark.parametrize(("times", "outcome"), [((1, 2, 3, 7), "accepted"), ((1, 5, 3, 7), "rejected")])
+def test_ticks_in_extra_count_as_they_do_in_dicts(key, times, outcome):
+    records = [{**fields, key: time} for fields, time in zip(holds("a+ a- b+ b-"), times, strict=True)]
+    assert dscheck.verify(as_log(records)).outcome == dscheck.verify(records).outcome == outcome
+
+
 def test_a_time_on_only_some_events_is_no_clock():
     records = holds("a+ a- b+ b-")
     records[1]["time"], records[3]["time"] = 12, 3

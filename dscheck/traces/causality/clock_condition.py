@@ -82,14 +82,18 @@ class Messages:
         others = [channel for channel in self.channels if id(channel) not in certain]
         if any(channel.name and not channel.sends for channel in others):
             others += channels_of(self._trace, self._peers, [""] * len(self._peers))
-        # A send without a peer counts for its own node too, but few programs send to themselves.
+        return [channel for channel in others if channel.sends]
+
+    def without_own_sends(self) -> Iterator[Channel]:
+        """Yield the channels that change if no node sends to itself. Otherwise a send without a peer counts for it."""
+        if self.have_ids:
+            return
         nodes = columns_of(self._trace).events.column("node")
-        for channel in self.channels if not self.have_ids else ():
+        for channel in self.channels:
             receiver = nodes[channel.deliveries[0]]
             foreign = [send for send in channel.sends if nodes[send] != receiver or self._peers[send]]
             if channel.sender is None and len(channel.deliveries) <= len(foreign) < len(channel.sends):
-                others.append(channel._replace(sends=foreign))
-        return [channel for channel in others if channel.sends]
+                yield channel._replace(sends=foreign)
 
 
 class Clocks:
@@ -125,7 +129,8 @@ class Clocks:
         )
         if fault is not None:
             return self._unless_logged_otherwise(fault, messages)
-        return self._below_doubtful_send(messages.doubtful(), messages) or self._beyond_owner()
+        doubtful = [*messages.doubtful(), *messages.without_own_sends()]
+        return self._below_doubtful_send(doubtful, messages) or self._beyond_owner()
 
     def fault_of_receives(self, messages: Messages) -> Fault | None:
         """Like `fault`, for the second rule alone, and without the first receives of a channel that has a surplus.
@@ -136,6 +141,10 @@ class Clocks:
             return self._unless_logged_otherwise(fault, messages)
         channels = [one._replace(deliveries=one.deliveries[-len(one.sends) :]) for one in messages.doubtful()]
         return self._below_doubtful_send(channels, messages)
+
+    def fault_without_own_sends(self, messages: Messages) -> Fault | None:
+        """Return a receive that violates the second rule unless its node has sent to itself."""
+        return self._below_send(list(messages.without_own_sends()), messages)
 
     def _below_doubtful_send(self, channels: list[Channel], messages: Messages) -> Fault | None:
         if (fault := self._below_send(channels, messages)) is None:

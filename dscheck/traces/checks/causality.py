@@ -60,7 +60,18 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
+from dscheck.traces.finding import (
+    Evidence,
+    Fault,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    assuming,
+    rejected,
+    unknown,
+    warned,
+)
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import counted_with, listed_values, placed, witness
 
@@ -199,11 +210,12 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     matching = matching_of(trace)
     counts = {"events": len(trace.events), "nodes": len(columns.nodes)}
     unchecked: list[str] = []
+    warnings: list[Omission] = []
     data: dict[str, Any] = {}
     try:
         fault = _clock_fault(trace, columns, matching, counts, unchecked, data)
         if fault is None:
-            fault = _fault_without_ids(trace, counts, unchecked)
+            fault = _fault_without_ids(trace, counts, unchecked, warnings)
         if fault is None or isinstance(fault.reason, Doubt):
             uses_vectors = "vector clocks" in counts and not (fault and fault.kind == FindingKind.NO_OWN_ENTRY)
             fault = (
@@ -222,7 +234,7 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     evidence = Evidence(len(trace.events), subjects)
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
     assumptions = (Assumption(AssumptionKind.SCOPE, f"{text[0].upper()}{text[1:]}.") for text in unchecked)
-    return accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence)
+    return warned(accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence), *warnings)
 
 
 def _as_doubtful(trace: Trace, fault: Fault) -> Fault | None:
@@ -325,8 +337,13 @@ def _compares_without_ids(trace: Trace) -> bool:
     return bool(lacks_id.any()) and not (is_native or trace.header.gaps)
 
 
-def _fault_without_ids(trace: Trace, counts: dict[str, int], unchecked: list[str]) -> Fault | None:
-    """Find a receive whose clock is behind the sends that it may belong to. The arguments are as for `_clock_fault`."""
+def _fault_without_ids(
+    trace: Trace, counts: dict[str, int], unchecked: list[str], warnings: list[Omission]
+) -> Fault | None:
+    """Find a receive whose clock is behind the sends that it may belong to. The arguments are as for `_clock_fault`.
+
+    One that only a send of its own node explains is added to `warnings`, since a broadcast may include its sender.
+    """
     from dscheck.traces.causality.clock_condition import EARLIEST_SEND, Messages, clocks_of
 
     if not _compares_without_ids(trace):
@@ -339,6 +356,9 @@ def _fault_without_ids(trace: Trace, counts: dict[str, int], unchecked: list[str
         unchecked.append(EARLIEST_SEND)
     if surplus := sum(len(one.deliveries) - len(one.sends) for one in messages.channels if one.has_surplus):
         unchecked.append(_without_sends(surplus))
+    for fault in filter(None, (clock.fault_without_own_sends(messages) for clock in clocks)):
+        problem = f"{fault.reason}, unless the node has sent to itself."
+        warnings.append(Omission(fault.kind, problem, "Each send needs its receiver, or each message an id."))
     return next(filter(None, (clock.fault_of_receives(messages) for clock in clocks)), None)
 
 

@@ -1,6 +1,6 @@
 """Finds where one node behaves like two, since a node cannot conflict with itself."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
 
 from dscheck.traces.causality.columns import columns_of
@@ -37,3 +37,32 @@ def contested_claims(trace: Trace, nodes: Collection[str]) -> Iterator[tuple[int
             own[lock] = at
             if earlier is not None:
                 yield earlier, at
+
+
+def contested_nodes(trace: Trace) -> list[str]:
+    """Return the guessed nodes in which one process may hide the leadership or the lock of another.
+
+    This test spares reading all lines of a log whose processes merely restart.
+    """
+    counts = Counter(node for node, _ in trace.edges.processes)
+    shared = {node for node in trace.edges.guessed_nodes if counts[node] > 1}
+    if not shared:
+        return []
+    return sorted({trace.events[later].node for _, later in contested_claims(trace, shared)})
+
+
+def resumes_a_term(trace: Trace) -> bool:
+    """Return whether some node leads a term again after it has followed in between, which no single process does."""
+    events = packed(trace.events)
+    order = columns_of(trace).index
+    claims = order[(events.marks("role") & events.marks("term"))[order]]
+    latest: dict[tuple[str, str | None], tuple[str, int]] = {}
+    led: set[tuple[str, str | None, int]] = set()
+    columns = (events.column_at(name, claims) for name in ("node", "group", "role", "term"))
+    for node, group, role, term in zip(*columns, strict=True):
+        if latest.get((node, group)) != (role, term) and is_leader(role):
+            if (node, group, term) in led:
+                return True
+            led.add((node, group, term))
+        latest[node, group] = role, term
+    return False

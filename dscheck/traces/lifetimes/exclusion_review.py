@@ -1,6 +1,6 @@
 """Revises a verdict on leaders or locks with the other lines of a log, whether its events come from fields or `as`."""
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -9,10 +9,9 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.lifetimes.crashes import crashes_in
 from dscheck.traces.lifetimes.killed_processes import killed_processes
 from dscheck.traces.lifetimes.node_output import NodeOutput
-from dscheck.traces.lifetimes.rivals import has_several_processes, unless_nodes_hide_rivals, unless_process_survives
+from dscheck.traces.lifetimes.rivals import has_several_processes, unless_process_survives
 from dscheck.traces.lifetimes.silences import unless_leader_was_killed, unless_node_was_paused
 from dscheck.traces.lifetimes.subjects import unless_subject_is_unresolved
-from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes
 
 
 class ExclusionRun(NamedTuple):
@@ -22,8 +21,6 @@ class ExclusionRun(NamedTuple):
         reported: its events with every report of a crash.
         checked: the events that `check` sees.
         check_instead: checks a trace like `reported` without some crashes, and with others.
-        other_nodes: further choices for the nodes of `checked`.
-        captures_pid: the process ids come from templates, so that a mapping cannot read them.
     """
 
     reported: Trace
@@ -31,14 +28,12 @@ class ExclusionRun(NamedTuple):
     output: NodeOutput
     check: Callable[[Trace], TraceFinding]
     check_instead: Callable[[Trace, Collection[Event], Sequence[Event]], TraceFinding]
-    other_nodes: Iterable[OtherNodes]
-    captures_pid: bool = False
 
 
 def reviewed_exclusion(
     finding: TraceFinding, run: ExclusionRun, without_crashes: TraceFinding | None = None
 ) -> TraceFinding:
-    """Allow for killed and paused processes, and for nodes that are a guess.
+    """Allow for killed and paused processes.
 
     Args:
         without_crashes: the result if no crash ends anything, provided that it is known.
@@ -58,6 +53,4 @@ def reviewed_exclusion(
             if needs_crashes:
                 finding = unless_node_was_paused(finding, run.reported, killed, check_instead)
             finding = unless_process_survives(finding, run.checked, killed, run.check)
-    return unless_nodes_hide_rivals(
-        finding, run.checked, run.other_nodes, run.output, run.check, captures_pid=run.captures_pid
-    )
+    return finding

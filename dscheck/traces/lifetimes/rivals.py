@@ -1,7 +1,7 @@
 """Repeats an accepted check of leaders or locks with other nodes, since a node cannot conflict with itself."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
@@ -10,41 +10,11 @@ from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
-from dscheck.traces.lifetimes.contested_claims import contested_claims
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.killed_processes import KilledProcesses, Survivor
-from dscheck.traces.lifetimes.node_output import NodeOutput
 from dscheck.traces.lifetimes.origins import origins_of
-from dscheck.traces.lifetimes.restarts import Line, successions
+from dscheck.traces.lifetimes.restarts import Line
 from dscheck.traces.lifetimes.silences import crash_after, with_presumed_crashes
-from dscheck.traces.logs.syntax.service_logs.log_lines import PID
-from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes
-
-
-def unless_nodes_hide_rivals(
-    acceptance: TraceFinding,
-    trace: Trace,
-    choices: Iterable[OtherNodes],
-    output: NodeOutput,
-    check: Callable[[Trace], TraceFinding],
-    *,
-    captures_pid: bool = False,
-) -> TraceFinding:
-    """Doubt an acceptance if one of the `choices` is rejected, or if the concurrent processes of a node are.
-
-    Args:
-        captures_pid: the process ids come from templates, so that a mapping cannot read them.
-    """
-
-    def alternatives(_: TraceFinding) -> Iterator[Alternative[Trace]]:
-        for choice in choices:
-            yield Alternative(choice.doubt, _with_nodes(trace, choice.names), only_warns=choice.only_warns)
-        if by_processes := _by_processes(trace, output, captures_pid=captures_pid):
-            yield by_processes
-
-    guess = Guess(GuessTopic.NODE, FindingKind.GUESSED_NODE, alternatives, [TraceOutcome.ACCEPTED])
-    return settle(acceptance, [guess], lambda other: check(with_crash_effects(other))).finding
 
 
 def has_several_processes(trace: Trace) -> bool:
@@ -81,10 +51,11 @@ def unless_process_survives(
                 names.setdefault((node, place), name)
     if not survivors:
         return acceptance
+    nodes = [names.get((event.node, event.place), event.node) for event in trace.events]
 
     def check_until(last_lines: Mapping[str, Line]) -> tuple[TraceFinding, str | None]:
         """Return the result if the survivors end at these lines, and the one that prevents an acceptance."""
-        finding = check(with_crash_effects(_with_processes_as_nodes(trace, names, last_lines)))
+        finding = check(with_crash_effects(with_nodes(trace, nodes, last_lines)))
         cited = [witness.node for witness in finding.core if witness.node in survivors]
         return finding, cited[-1] if cited and finding.outcome is not TraceOutcome.ACCEPTED else None
 
@@ -125,55 +96,14 @@ def _possible_survival(survivor: Survivor) -> Omission:
     return Omission(FindingKind.OTHER_READING, reason, remedy, place=line.place)
 
 
-def contested_nodes(trace: Trace) -> list[str]:
-    """Return the guessed nodes in which one process may hide the leadership or the lock of another.
-
-    This test spares reading all lines of a log whose processes merely restart.
-    """
-    counts = Counter(node for node, _ in trace.edges.processes)
-    shared = {node for node in trace.edges.guessed_nodes if counts[node] > 1}
-    if not shared:
-        return []
-    return sorted({trace.events[later].node for _, later in contested_claims(trace, shared)})
-
-
-def _by_processes(trace: Trace, output: NodeOutput, *, captures_pid: bool) -> Alternative[Trace] | None:
-    """If the processes of a node write in turns, make each a node that ends at its last line."""
-    names: dict[tuple[str, Place], str] = {}
-    last_lines: dict[str, Line] = {}
-    for node in contested_nodes(trace):
-        lines = [line for line in output.lines_of(node) if (node, line.process) in trace.edges.processes]
-        processes = [line.process for line in lines]
-        restarts = len(list(successions(processes)))
-        if len(set(processes)) > restarts + 1:
-            for line in lines:
-                name = f"{node}/{line.process}"
-                names[node, line.place] = name
-                last_lines[name] = line
-    if not names:
-        return None
-    node, _ = next(iter(names))
-    key = trace.edges.guessed_nodes[node]
-    problem = "Processes that run at the same time are taken for one node."
-    remedy = (
-        f"Pass --mapping with a file that has `node = {key}` if they do not compete, and otherwise:\n"
-        f'  node = {key} + "/" + {PID}'
-    )
-    if captures_pid:
-        remedy = "Add `node={node}/{pid}` to each `as`, or `node={node}` if they do not compete."
-    return Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy), _with_processes_as_nodes(trace, names, last_lines))
-
-
-def _with_processes_as_nodes(
-    trace: Trace, names: Mapping[tuple[str, Place], str], last_lines: Mapping[str, Line]
-) -> Trace:
-    """Give the events at some places to new nodes, each of which crashes after its last line."""
-    renamed = _with_nodes(trace, [names.get((event.node, event.place), event.node) for event in trace.events])
+def with_nodes(trace: Trace, names: Sequence[str], last_lines: Mapping[str, Line]) -> Trace:
+    """Give the events other nodes, of which those in `last_lines` crash after that line."""
+    renamed = _renamed(trace, names)
     ends = [crash_after(name, last_lines[name]) for name in renamed.header.nodes if name in last_lines]
-    return with_presumed_crashes(renamed, ends)
+    return with_presumed_crashes(renamed, ends) if ends else renamed
 
 
-def _with_nodes(trace: Trace, names: Sequence[str]) -> Trace:
+def _renamed(trace: Trace, names: Sequence[str]) -> Trace:
     """Give the events other nodes. A release goes to the holder, since a worker may release what its parent took.
 
     Messages and vector clocks refer to the old nodes, and are dropped.

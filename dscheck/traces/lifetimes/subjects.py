@@ -12,6 +12,7 @@ from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.lifetimes.crashes import with_dated_faults
 from dscheck.traces.lifetimes.node_output import is_later, is_report
 from dscheck.traces.lifetimes.origins import origins_of
 
@@ -26,8 +27,9 @@ def writers_in(trace: Trace) -> set[str]:
     return {node for node, origin in pairs if origin.declared and not origin.match.is_report}
 
 
-def with_resolved_subjects(trace: Trace) -> Trace:
-    """Make `leader 3 is down` an event of the node `node3`. Only the whole run shows which nodes there are."""
+def with_dated_subjects(trace: Trace) -> Trace:
+    """Make `leader 3 is down` a dated event of the node `node3`. Only the whole run shows which nodes there are."""
+    trace = with_dated_faults(trace)
     writers = writers_in(trace)
     known = nodes_by_number(writers) | nodes_by_folder(writers)
     names = {node: known[node] for node in nodes_in(trace.events) if known.get(node, node) != node}

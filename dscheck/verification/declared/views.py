@@ -1,7 +1,7 @@
 """What the checks and the rules see of a run of translated events."""
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -14,12 +14,10 @@ from dscheck.traces.events.event import ENTRY, NOTHING, REPORTED_LEADER, Event, 
 from dscheck.traces.events.header_fields import REPLICATED_LOG, header_with_field
 from dscheck.traces.events.node_names import nodes_by_number
 from dscheck.traces.events.packed_events import PackedEvents, nodes_in, packed
-from dscheck.traces.lifetimes.crashes import repeated_crashes, with_dated_faults
+from dscheck.traces.lifetimes.crashes import repeated_crashes
 from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
-from dscheck.traces.lifetimes.subjects import with_resolved_subjects, writers_in
+from dscheck.traces.lifetimes.subjects import with_dated_subjects, writers_in
 from dscheck.traces.logs.syntax.clock_parsing import with_names
-from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM
-from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes, other_nodes
 from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.traces.wording.facts import with_facts
 from dscheck.verification.declared.rule_fields import set_rule_fields
@@ -41,7 +39,7 @@ class DeclaredRun:
     """
 
     def __init__(self, trace: Trace, vector_order: Sequence[str] = ()) -> None:
-        trace = with_resolved_subjects(with_dated_faults(trace))
+        trace = with_dated_subjects(trace)
         self.translated = trace
         self.writers = writers_in(trace)
         self._events = packed(trace.events)
@@ -97,15 +95,9 @@ class DeclaredRun:
         """Return whether every event has its node from the rule file."""
         return all(origin.names_node for origin in self._origins)
 
-    def other_nodes(self) -> Iterator[OtherNodes]:
-        """Yield each other choice of nodes for the events `for_checks`."""
-        choices = other_nodes(
-            self._trace,
-            lambda: [origin.logged.get(STREAM) for origin in self._origins],
-            lambda: [origin.match.template.event for origin in self._origins],
-        )
-        for choice in choices:
-            yield choice._replace(names=[choice.names[at] for at in self._declared.tolist()])
+    def of_checked_events(self, values: Sequence[str]) -> list[str]:
+        """Select, from a value for each match, those of the events `for_checks`."""
+        return [values[at] for at in self._declared.tolist()]
 
     def unnamed_among_named(self, file_nodes: Collection[str]) -> Event | None:
         """Return an event whose node is named after its file, although that file has the events of several others."""

@@ -1,4 +1,4 @@
-"""The alternatives to the choice of the node, for every way of reading a log.
+"""The alternatives in which a further key of the records divides a node.
 
     host=h1 worker=w1 role=leader term=2
     host=h1 worker=w2 role=leader term=2
@@ -8,8 +8,9 @@ may seem to go back at a node that is really two. Each reader has its own first 
 behind the events, whichever reader has made them, for a further key that divides a node.
 """
 
+import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 
 from dscheck.traces.checks.loose_traces import REPEATED_ACQUIRES
@@ -17,23 +18,29 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import column_of, nodes_in
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
-from dscheck.traces.lifetimes.contested_claims import contested_claims
+from dscheck.traces.lifetimes.contested_claims import contested_claims, resumes_a_term
 from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, LOGGER_KEYS, SHARED_KEYS, node_candidates
 from dscheck.traces.logs.meaning.vocabulary import plain_name, word_set
 from dscheck.traces.logs.plain.survey import Column, Stated, Survey
 from dscheck.traces.logs.plain.times import are_interleaved
-from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
+from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, joined
+from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE
 from dscheck.traces.logs.syntax.writer_labels import normalized
 from dscheck.traces.options import VerifyOptions
+from dscheck.verification.plain.alternatives import Alternatives, checked, remedy_of
 from dscheck.verification.plain.binding import Binding
+from dscheck.verification.plain.suggestions import Suggestion
 from dscheck.verification.plain.unread_keys import may_be_name
 
 MAX_PLACES = 200  # whose records are read for evidence
 _FIRST_EVENTS = 20
 _MAX_KEYS = 4  # Each takes another reading.
+_VALUE = rb"""["']? ?[:=] ?("[^"]*"|'[^']*'|[^\s,}]*)"""  # what follows a key in JSON or in logfmt
 _OF_PROCESSES = word_set("node nid process proc server replica member vm rank worker pod instance broker pid identity")
 _OF_PLACES = word_set("port addr address machine host")
+# The other keys may also name a peer, or a member of a pool whose process has one role.
+_ONLY_OF_WRITERS = word_set("node nid process proc pod instance pid identity hostname")
 
 
 def telling_events(finding: TraceFinding, trace: Trace, options: VerifyOptions) -> list[tuple[Place, str]]:
@@ -52,9 +59,53 @@ def telling_events(finding: TraceFinding, trace: Trace, options: VerifyOptions) 
     return []
 
 
-def finer_sources(
+def alternatives(
+    finding: TraceFinding,
+    trace: Trace,
+    binding: Binding,
+    read: Callable[[Suggestion], Trace | None],
+    *,
+    is_plain: bool,
+    has_fields: bool,
+) -> Alternatives:
+    """Yield a reading for each key that may divide the nodes of a finding.
+
+    Args:
+        read: reads the run under further options.
+        is_plain: the recognized mapping has read it.
+        has_fields: `--field` can state an answer. Otherwise only a mapping file can.
+    """
+    if not (events := telling_events(finding, trace, binding.options)):
+        return
+    check = LOCKS if finding.check == LOCKS and not is_of_rule(finding) else ""
+    is_rejected = finding.outcome is TraceOutcome.REJECTED
+    for node, column, must_be_concurrent in _finer_keys(check, events, trace, binding):
+        key = column.source
+        only = (LOCKS,) if check and is_plain else ()  # The other events of a node may lack its thread.
+        finer = Suggestion(f"each `{key}` is a node of its own", only, {"node": f'{node} + "/" + {key}'})
+        if must_be_concurrent and not any(map(are_interleaved, _parts_by_node(read(finer) or trace))):
+            continue
+        remedy = remedy_of(Suggestion("they are one node", fields={"node": node}))
+        if not has_fields:
+            remedy = f"Pass --mapping with a file that has `node = {node}` if they are one node, and otherwise:"
+            remedy += f"\n  node = {finer.fields['node']}"
+        names_writer = key in (FILE, *LOGGER_KEYS) or not _ONLY_OF_WRITERS.isdisjoint(
+            (plain_name(column.key), _name_of(column))
+        )
+        if is_rejected or names_writer or only:
+            is_likely = True
+        elif is_of_rule(finding):  # With peers or a pool, the key would vary at every node.
+            is_likely = any(len(set(names)) == 1 < len(names) for names in _parts_by_node(read(finer) or trace))
+        else:
+            is_likely = resumes_a_term(trace)
+        reason = "" if is_likely else "a leader that repeats its role may log a peer or a worker of its pool"
+        problem = f"Records that differ in `{key}` are taken for those of one node."
+        yield checked(problem, finer, remedy, must_decide=is_rejected, is_stricter=True, only_warns=reason)
+
+
+def _finer_keys(
     check: str, events: Sequence[tuple[Place, str]], trace: Trace, binding: Binding
-) -> Iterator[tuple[str, str, bool]]:
+) -> Iterator[tuple[str, Column, bool]]:
     """Yield the keys that may divide the nodes of the `telling_events`.
 
     Yields:
@@ -67,7 +118,6 @@ def finer_sources(
     parts = _parts_of_nodes(survey, events)
     if not parts:
         return
-    node = ' + "/" + '.join(column.source for column in parts)
     is_process_id = any(plain_name(column.key) == "pid" for column in parts)
     is_shared = is_process_id or any(normalized(column.key) in SHARED_KEYS for column in parts)
     nodes = {row: tuple(str(column.values.get(row)) for column in parts) for row in rows}
@@ -80,12 +130,13 @@ def finer_sources(
         usable = [column for column in usable if all(column.source in record.values for record in first)]
     dividing = [column for column in usable if _divides(column, nodes)]
     if len(events) == MAX_PLACES:  # A key may differ only in the records that were not read.
-        dividing += [column for column in usable if column not in dividing and column.source != FILE]
+        constant = (column for column in usable if column not in dividing and column.source != FILE)
+        dividing += [column for column in constant if not _follows_in_text(column, parts, binding.files)]
     for column in dividing[:_MAX_KEYS]:
         name = _name_of(column)
         may_move = name in ("host", "machine", "node") and not is_process_id  # as a pod does
         may_succeed = name == "pid" or may_move or not (is_shared or name == "pod")
-        yield node, column.source, may_succeed and check != LOCKS
+        yield joined(parts), column, may_succeed and check != LOCKS
 
 
 def _parts_of_nodes(survey: Survey, events: Sequence[tuple[Place, str]]) -> list[Column]:
@@ -125,9 +176,24 @@ def _divides(column: Column, nodes: Mapping[int, tuple[str, ...]]) -> bool:
     return len({(node, str(column.values[row])) for row, node in nodes.items()}) > len(set(nodes.values()))
 
 
-def has_concurrent_parts(finer: Trace) -> bool:
-    """Return whether the parts of some node, such as `n1/7` and `n1/8`, write in turns."""
+def _follows_in_text(column: Column, parts: Sequence[Column], files: Sequence[str]) -> bool:
+    """Return whether a search of the files shows that a key has one value at each node. That spares a reading."""
+    keys = [one.key for one in (*parts, column) if one.source != FILE]
+    patterns = [re.compile(re.escape(key.encode()) + _VALUE) for key in keys]
+    has_file = len(keys) <= len(parts)
+    rows: set[tuple[object, ...]] = set()
+    for file in files:
+        for block in open_source(file).line_blocks("replace", limit_length=False):
+            values = [pattern.findall(block.data) for pattern in patterns]
+            if not values[-1] or len(set(map(len, values))) > 1:  # It is a table, or some lines lack a key.
+                return False
+            rows.update((file * has_file, *row) for row in set(zip(*values, strict=True)))
+    return len({row[:-1] for row in rows}) == len(rows)
+
+
+def _parts_by_node(finer: Trace) -> Iterable[list[str]]:
+    """Return, for each node, the part such as `n1/7` or `n1/8` that has logged each of its events."""
     parts: defaultdict[str, list[str]] = defaultdict(list)
     for name in column_of(finer.events, "node"):
         parts[name.rpartition("/")[0]].append(name)
-    return any(map(are_interleaved, parts.values()))
+    return parts.values()

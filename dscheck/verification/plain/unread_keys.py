@@ -1,8 +1,8 @@
 """The alternatives in which a key that was not read is a name, a time or a clock."""
 
 import re
-from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from dscheck.traces.account import Cause, Doubt
@@ -16,7 +16,7 @@ from dscheck.traces.logs.plain.clocks import vector_of
 from dscheck.traces.logs.plain.leaders import reports_in
 from dscheck.traces.logs.plain.locks import SECTION
 from dscheck.traces.logs.plain.message_keys import columns_with_members, has_id_in_name
-from dscheck.traces.logs.plain.recognition import Recognition
+from dscheck.traces.logs.plain.recognition import RUN_WORDS, Recognition
 from dscheck.traces.logs.plain.survey import Column
 from dscheck.traces.logs.plain.times import counts_ticks
 from dscheck.traces.logs.plain.topic import LEADERS, Topic, joined
@@ -32,11 +32,12 @@ _MEASURES = word_set(
     "level logger module func function line lineno caller reason cause old prev previous from last version priority "
     "iteration iter timestamp uptime bytes size total"
 )
-_RUNS = word_set("run trial seed scenario episode test experiment")
+_RUNS = RUN_WORDS | {"seed"}
 _NAMESPACES = _RUNS | word_set("cluster namespace tenant db database")
 _GROUPS = _NAMESPACES | word_set("partition ring election lease lock service topic zone region set name scope job room")
 _ROUNDS = word_set("round electionround election phase")
 _NAMES_OF_A_LEADER = word_set("leader elected chosen new id winner")
+_LIKE_A_CLOCK = re.compile("time|clock|clk|tick|stamp|logic|lamport|ts$|^[lv]t$", re.IGNORECASE)
 _SECONDS = {"s": 1.0, "ms": 1e-3, "us": 1e-6, "µs": 1e-6, "ns": 1e-9}
 _DURATION = re.compile(rf"(\d+(?:\.\d+)?)({'|'.join(_SECONDS)})")
 _TIME_OF_DAY = re.compile(r"\d:\d\d:\d\d")
@@ -244,7 +245,7 @@ def leader_in_a_text(_: TraceFinding, topic: Topic, binding: Binding) -> Alterna
     if topic.sources["leader"]:
         return
     nodes = recognition.nodes.names
-    for key in (recognition.survey.columns[source] for source in recognition.survey.keys):
+    for key in recognition.survey.logged:
         if any(" " in value for value in key.names_at(topic.beginnings)) and _agree(key, topic, nodes):
             problem = f"Several nodes may report one leader, whom `{key.source}` names in a text."
             yield unchecked(problem, None, "Log the leader under a key of its own, such as `leader`.")
@@ -281,7 +282,7 @@ def time_against_lines(finding: TraceFinding, topic: Topic, binding: Binding) ->
     is_stated = binding.options.reading.order is not None or "ts" in binding.options.fields
     if finding.counts.get("terms") or not is_by_lines or is_stated:
         return
-    for key in (recognition.survey.columns[source] for source in recognition.survey.keys):
+    for key in recognition.survey.logged:
         has_dates = key.covers(topic.rows) and all(map(resembles_time, key.values.values()))
         is_time = has_dates or rank_of_key(key.key, "ts") is not None or _words(key) & {"elapsed", "time", "uptime"}
         is_clock = any(key in recognition.survey.candidates(field) for field in ("lc", "vc", "ttl"))
@@ -317,30 +318,33 @@ def unread_clock(_: TraceFinding, topic: Topic, binding: Binding) -> Alternative
                 yield unchecked(problem, no_clock, 'Log a clock as a number, or as a vector such as {"a": 1}.')
     read = {column.source for columns in (recognition.nodes.columns, *topic.sources.values()) for column in columns}
     read.update(("vv", "vv_context", "hlc"))  # The check reads these of dscheck's own fields.
-    for key in (recognition.survey.columns[source] for source in recognition.survey.keys if source not in read):
-        if not (may_be_name(key) and key.covers(rows)) or has_id_in_name(key) or key is recognition.time:
+    for key in recognition.survey.logged:
+        if key.source in read or key is recognition.time or has_id_in_name(key):
+            continue
+        if not (may_be_name(key) and key.covers(rows)):
             continue
         vectors = [vector_of(value) for value in key.values.values()]
         field = "vc" if all(vectors) else "lc"
-        if field == "lc" and not counts_ticks(key):
+        if field in binding.options.fields or (field == "lc" and not counts_ticks(key)):
             continue
         sums = (sum(one.values() if isinstance(one, dict) else one or ()) for one in vectors)
         sizes = dict(zip(key.values, sums, strict=True)) if field == "vc" else key.values
-        at_messages = [(row, sizes[row]) for row in rows]
-        is_strict = len({(nodes.get(row), size) for row, size in at_messages}) == len(rows)
-        jumps = any(size > count for size, count in _with_counts(sizes, nodes))
-        if field not in binding.options.fields and is_strict and jumps and _rises_at_each_node(at_messages, nodes):
+        is_likely = field == "vc" or _LIKE_A_CLOCK.search(key.key)
+        steps = set(_steps(sizes.items(), nodes))
+        rises = min(_steps(((row, sizes[row]) for row in rows), nodes)) > 0
+        if rises and max(steps) > 1 and (is_likely or 1 in steps):
             problem = f"`{key.source}` was not read, but its values look like those of a logical clock."
             clock = Suggestion(f"`{key.source}` is a logical clock", fields={field: key.source})
-            yield checked(problem, clock, f"If it is none, pass --field {field}=null.")
+            reason = "" if is_likely else "a counter of each node, such as an offset, looks the same"
+            yield checked(problem, clock, f"If it is none, pass --field {field}=null.", only_warns=reason)
 
 
-def _with_counts(values: Mapping[int, int], nodes: dict[int, str]) -> Iterator[tuple[int, int]]:
-    """Yield each value with the number of those that its node has logged so far."""
-    counts: Counter[str | None] = Counter()
-    for row, value in values.items():
-        counts[nodes.get(row)] += 1
-        yield value, counts[nodes.get(row)]
+def _steps(values: Iterable[tuple[int, int]], nodes: dict[int, str]) -> Iterator[int]:
+    """Yield how far the value of each record is above the previous one of its node. A clock may begin at 0."""
+    latest: dict[str | None, int] = {}
+    for row, value in values:
+        yield value - latest.get(nodes.get(row), min(value - 1, 0))
+        latest[nodes.get(row)] = value
 
 
 def _comparable(value: object) -> float | str | None:

@@ -1,6 +1,6 @@
-"""Settles the guesses about the keys of a run: those of its binding, and the choice of its node."""
+"""Gives `settle` the guesses about the keys of a run, and reads the run again under each of their alternatives."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -10,15 +10,15 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, is_of_rule
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic, Settled, settle
+from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.plain import finer_nodes
-from dscheck.verification.plain.alternatives import Alternatives, checked, remedy_of
+from dscheck.verification.plain.alternatives import Alternatives
 from dscheck.verification.plain.binding import Binding, containers_of, own_sources
 from dscheck.verification.plain.guesses import guesses_about
 from dscheck.verification.plain.suggestions import Suggestion, with_suggestion
@@ -36,8 +36,8 @@ _CONCATENATED = Doubt(
 )
 
 
-def settled_by_keys(result: TraceResult, run: Run) -> TraceResult:
-    """Settle each finding of a run, and end an unknown result with the command that states an answer."""
+def bound_run(run: Run) -> "BoundRun | None":
+    """Return a run with its records, or None if those have no keys."""
     context = run.context
     binding = context.binding
     if binding is None:
@@ -46,12 +46,12 @@ def settled_by_keys(result: TraceResult, run: Run) -> TraceResult:
             [context.inputs.files[name] for name in names if name in context.inputs.files], context.options
         )
         if len(containers) < len(names) or context.options.reading.pattern or mapping_of(run.reading).pattern:
-            return result
+            return None
         binding = Binding(containers, context.options)
-    return _BoundRun(run, binding).settled(result)
+    return BoundRun(run, binding)
 
 
-class _BoundRun:
+class BoundRun:
     """A run, and the binding from which its other readings are derived."""
 
     def __init__(self, run: Run, binding: Binding) -> None:
@@ -62,29 +62,24 @@ class _BoundRun:
         self._traces: dict[str, Trace | None] = {}
         self._results: dict[str, TraceResult] = {}
 
-    def settled(self, result: TraceResult) -> TraceResult:
-        if self._is_plain:
-            result = self._with_telling_records(result)
-        settled = [self._settled(finding) for finding in result.findings]
-        result = replace(result, findings=tuple(one.finding for one in settled))
-        if self._is_plain:
-            result = as_recognized(result, self._binding.recognition)
-        statement = next((one.statement for one in settled if one.statement), None)
-        if result.outcome is TraceOutcome.UNKNOWN and statement and self._has_fields:
-            return with_suggestion(result, statement, self._binding.files, self._binding.options)
-        return result
-
-    def _with_telling_records(self, result: TraceResult) -> TraceResult:
-        """Add to the sample of a long log the records that may contradict it, and decide again if they do."""
+    def with_telling_records(self, result: TraceResult) -> tuple[Run, TraceResult]:
+        """Add to the sample of a long plain trace the records that may contradict it, and decide again if they do."""
         first = self._binding
-        if first.has_all_records:
-            return result
-        self._binding = first.with_records(self._telling_places(result))
-        if self._binding.recognition.mapping == first.recognition.mapping or self._binding.recognition.without_node:
-            return result
-        options = self._binding.as_plain_trace()
-        self._run.trace = self._run.read_under(options) or self._run.trace
-        return self._run.decided(self._run.trace, options)
+        if not self._is_plain:
+            return self._run, result
+        if not first.has_all_records:
+            self._binding = first.with_records(self._telling_places(result))
+        recognition = self._binding.recognition
+        if (
+            self._binding is not first
+            and recognition.mapping != first.recognition.mapping
+            and not recognition.without_node
+        ):
+            options = self._binding.as_plain_trace()
+            self._run = replace(self._run, trace=self._run.read_under(options) or self._run.trace)
+            result = self._run.decided(self._run.trace, options)
+        findings = (without_tie_in_time(finding, recognition) for finding in result.findings)
+        return self._run, replace(result, findings=tuple(findings))
 
     def _telling_places(self, result: TraceResult) -> set[Place]:
         """Find in the columns of all events where they conflict, where ticks fall, and where the node changes."""
@@ -105,30 +100,46 @@ class _BoundRun:
             steps += [(at, at + 1) for at in changes]
         return places | {events[int(at)].place for step in steps for at in step}
 
-    def _settled(self, finding: TraceFinding) -> Settled:
-        recognition = self._binding.recognition if self._is_plain else None
-        if recognition is not None:
-            finding = without_tie_in_time(finding, recognition)
-        settled = settle(finding, self._guesses(finding), partial(self._finding_under, finding))
-        if recognition is None or self._binding.options.reading.order is not None:
-            return settled
-        finding, statement = settled
+    def described(self, result: TraceResult, statements: Sequence[Suggestion | None]) -> TraceResult:
+        """Say what a settled result assumes, and end an unknown one with the command that states an answer.
+
+        Args:
+            statements: for each finding, that which `settle` has returned.
+        """
+        binding = self._binding
+        if self._is_plain and binding.options.reading.order is None:
+            result = replace(result, findings=tuple(map(self._with_assumed_order, result.findings)))
+            if len(binding.files) == 1:
+                pairs = zip(result.findings, statements, strict=True)
+                statements = [own or (_IN_ORDER if one.cause is Cause.ORDER else None) for one, own in pairs]
+        if self._is_plain:
+            result = as_recognized(result, binding.recognition)
+        statement = next(filter(None, statements), None)
+        if result.outcome is TraceOutcome.UNKNOWN and statement and self._has_fields:
+            return with_suggestion(result, statement, binding.files, binding.options)
+        return result
+
+    def _with_assumed_order(self, finding: TraceFinding) -> TraceFinding:
+        recognition = self._binding.recognition
         is_by_order = finding.check == LOCKS or (finding.check == LEADERS and not finding.counts.get("terms"))
         is_assumed = finding.outcome is TraceOutcome.ACCEPTED or (
             finding.outcome in VERDICTS and recognition.has_one_turn_each
         )
-        if is_by_order and is_assumed and recognition.is_ordered_by_lines:
-            finding = assuming(finding, _BY_LINES)
-        if finding.cause is Cause.ORDER and statement is None and len(self._binding.files) == 1:
-            statement = _IN_ORDER
-        return Settled(finding, statement)
+        return (
+            assuming(finding, _BY_LINES) if is_by_order and is_assumed and recognition.is_ordered_by_lines else finding
+        )
 
-    def _guesses(self, finding: TraceFinding) -> Iterator[Guess[Suggestion]]:
-        if (
-            "node" not in self._binding.options.fields
-            and "node" not in mapping_of(self._binding.options.reading).fields
-        ):
-            yield Guess(GuessTopic.NODE, FindingKind.GUESSED_NODE, self._finer_nodes)
+    def finer_nodes(self, finding: TraceFinding) -> Alternatives:
+        """Yield the alternatives in which a further key divides the nodes, unless an option states those."""
+        options = self._binding.options
+        if "node" not in options.fields and "node" not in mapping_of(options.reading).fields:
+            read = partial(self._trace_under, finding=finding)
+            yield from finer_nodes.alternatives(
+                finding, self._run.trace, self._binding, read, is_plain=self._is_plain, has_fields=self._has_fields
+            )
+
+    def guesses(self, finding: TraceFinding) -> Iterator[Guess[Suggestion]]:
+        """Yield the other guesses of the binding on which a finding rests."""
         if self._is_plain:
             if topic := self._binding.recognition.topic(finding.check):
                 yield from guesses_about(topic, self._binding, is_plain=True)
@@ -145,27 +156,6 @@ class _BoundRun:
         if topic is not None:
             yield from guesses_about(topic, self._binding, is_plain=False)
 
-    def _finer_nodes(self, finding: TraceFinding) -> Alternatives:
-        events = finer_nodes.telling_events(finding, self._run.trace, self._binding.options)
-        if not events:
-            return
-        check = LOCKS if finding.check == LOCKS and not is_of_rule(finding) else ""
-        for node, key, must_be_concurrent in finer_nodes.finer_sources(check, events, self._run.trace, self._binding):
-            only = (LOCKS,) if check and self._is_plain else ()  # The other events of a node may lack its thread.
-            finer = Suggestion(f"each `{key}` is a node of its own", only, {"node": f'{node} + "/" + {key}'})
-            if must_be_concurrent and not finer_nodes.has_concurrent_parts(
-                self._trace_under(finer, finding) or self._run.trace
-            ):
-                continue
-            remedy = remedy_of(Suggestion("they are one node", fields={"node": node}))
-            if not self._has_fields:
-                remedy = f"Pass --mapping with a file that has `node = {node}` if they are one node, and otherwise:"
-                remedy += f"\n  node = {finer.fields['node']}"
-            problem = f"Records that differ in `{key}` are taken for those of one node."
-            yield checked(
-                problem, finer, remedy, must_decide=finding.outcome is TraceOutcome.REJECTED, is_stricter=True
-            )
-
     def _concatenated_logs(self, finding: TraceFinding) -> Alternatives:
         is_stated = self._binding.options.reading.order is not None
         if self._binding.recognition.has_one_turn_each and finding.check != CLOCKS and not is_stated:
@@ -177,15 +167,10 @@ class _BoundRun:
         if not self._has_fields:
             given = self._binding.options
             rules = dict(suggestion.fields)
-            if given.rules is None and mapping_of(given.reading).fields - {
-                "ts"
-            }:  # With `node`, it replaces the defaults.
-                names = mapping_of(given.reading).names
-                rules |= {
-                    field: key
-                    for field, key in own_sources(self._binding.recognition).items()
-                    if field not in {*names, "node"}
-                }
+            mapping = mapping_of(given.reading)
+            if given.rules is None and mapping.fields - {"ts"}:  # With `node`, it replaces the defaults.
+                own = own_sources(self._binding.recognition)
+                rules |= {field: key for field, key in own.items() if field not in {*mapping.names, "node"}}
             lines = (f"{field} = {source}" for field, source in rules.items())
             return replace(
                 given, reading=replace(given.reading, mapping="\n".join((given.reading.mapping or "", *lines)))
@@ -206,7 +191,8 @@ class _BoundRun:
                 self._traces[key] = self._run.read_under(self._options_under(suggestion, finding))
         return self._traces[key]
 
-    def _finding_under(self, finding: TraceFinding, suggestion: Suggestion) -> TraceFinding:
+    def finding_under(self, finding: TraceFinding, suggestion: Suggestion) -> TraceFinding:
+        """Repeat the check of a finding as if the user had followed a suggestion."""
         key = repr(suggestion)
         if key not in self._results:
             self._results[key] = TraceResult(self._run.file, "", "", "", 0, 0, ())  # if the run cannot be read that way

@@ -76,20 +76,17 @@ class LoggedLines:
     def with_killed_holders(self, finding: TraceFinding, case: Case) -> TraceFinding:
         """Review a finding, if other lines could change it."""
         trace = case.trace
-        names = trace.files or (case.file,)
-        is_in_memory = not all(name in self._files for name in names)  # It then has no lines but its events.
-        if is_in_memory or not has_claims_as_fields(trace):
-            return finding
-        may_change = finding.outcome is TraceOutcome.REJECTED or trace.edges.guessed_nodes
-        if (may_change and is_service_log(trace)) or may_depend_on_other_lines(trace):
-            return self._fields.reviewed(finding, case.repeat, [self._files[name] for name in names], trace)
+        is_rejected_log = finding.outcome is TraceOutcome.REJECTED and is_service_log(trace)
+        if has_claims_as_fields(trace) and (is_rejected_log or may_depend_on_other_lines(trace)):
+            return self.fields.reviewed(finding, case.repeat, trace, case.file)
         return finding
 
     @cached_property
-    def _fields(self) -> "LoggedFields":
+    def fields(self) -> "LoggedFields":
+        """The reader of those lines."""
         from dscheck.verification.runner.logged_fields import LoggedFields
 
-        return LoggedFields(tuple(self._files), self._options.format, self._options.reading)
+        return LoggedFields(self._files, self._options.format, self._options.reading)
 
 
 def blamed_in_causal_order(rejection: TraceFinding, case: Case) -> TraceFinding:

@@ -20,6 +20,7 @@ from dscheck.traces.causality.history_order import in_real_time_order, with_know
 from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
 from dscheck.traces.checks import (
+    CHECKS,
     CONFORMANCE,
     NAMES,
     checks_for,
@@ -99,6 +100,9 @@ class Decider:
     Args:
         files: the sources that can be read again, by name.
 
+    Attributes:
+        logged_lines: the other lines of the logs whose events are fields.
+
     Raises:
         WrongQuestion: the options name an unknown check.
     """
@@ -111,7 +115,7 @@ class Decider:
         self._files = files
         self._supervisor = supervisor
         self._limits = supervisor.limits
-        self._logged_lines = LoggedLines(files, options)
+        self.logged_lines = LoggedLines(files, options)
         self._checks = chosen_checks(options)
         self._checks_conformance = selects_conformance(options)
         self._uses_model = any("model" in check.options for check in self._checks)
@@ -140,12 +144,12 @@ class Decider:
         trace = self._with_stated_completeness(trace, file)
         declarations = None
         if self._rules is None:
-            result = self._by_checks(trace, file, self._logged_lines, None)
+            result = self._by_checks(trace, file, self.logged_lines, None)
         elif self._rules.translator is not None:
             self._rules.translator.require_filled_holes()
             result, declarations = self._by_declarations(self._rules, trace, file)
         else:
-            result = self._by_rules(self._rules, trace, file)
+            result = self.by_rules(self._rules, trace, file)
             if self._options.spec is None and (name := self._options.spec_check) in NAMES:
                 note = f"--check has no effect without a spec. To run that built-in check, write --checks {name}."
                 result = replace(result, notes=(*result.notes, note))
@@ -178,10 +182,11 @@ class Decider:
         result = self._by_checks(case.trace, file, case, log_spans)
         result = reviews.reviewed(result, reviews.OF_DECLARED_EVENTS, case)
         del case  # The rules can use its memory.
-        by_rules = None if for_rules is None else self._by_rules(rules, for_rules, file)
+        by_rules = None if for_rules is None else self.by_rules(rules, for_rules, file)
         return declarations.combined(result, by_rules), declarations
 
-    def _by_rules(self, rules: "RuleRun", trace: Trace, file: str) -> TraceResult:
+    def by_rules(self, rules: "RuleRun", trace: Trace, file: str) -> TraceResult:
+        """Run the rules, without any review."""
         with self._limits.enforced():
             trace = with_clock_options(trace, self._options)
         checker = rules.checker(trace, file)
@@ -189,6 +194,16 @@ class Decider:
         findings = tuple(supervised(rule, partial(checker.check, rule)) for rule in rules.rules.rules)
         result = rules.with_counts(result_of(trace, file, findings), checker.inventory)
         return self._with_diagrams(result, trace)
+
+    def by_one_check(self, name: str, trace: Trace, file: str) -> TraceFinding:
+        """Run a check of locks or leaders without any review, and let each crash end what its node has."""
+        (check,) = (one for one in CHECKS if one.name == name)
+
+        def decide() -> TraceFinding:
+            run = self._prepared(self._with_stated_completeness(trace, file), file)
+            return self._run_check(check, with_crash_effects(run.lines), file, None)
+
+        return self._supervisor.supervised(trace, name, decide)
 
     def _by_checks(self, trace: Trace, file: str, lines: NodeLines, log_spans: LogSpans | None) -> TraceResult:
         """Run the built-in checks and conformance, and review their findings together."""

@@ -21,11 +21,10 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import settle
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.exclusion_review import ExclusionRun, reviewed_exclusion
-from dscheck.traces.lifetimes.node_output import NodeOutput
 from dscheck.traces.lifetimes.origins import ORIGIN
 from dscheck.traces.lifetimes.presumed_crashes import unless_node_still_prints
 from dscheck.traces.lifetimes.silences import with_crashes
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_mapped_settings
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.declared import slips
@@ -67,11 +66,8 @@ class DeclaredCase:
     def __init__(
         self, run: DeclaredRun, file: str, rules: RuleRun, options: VerifyOptions, limits: VerificationLimits
     ) -> None:
-        translated = run.translated
-        printed = partial(rules.reader.printed_lines, translated.name)
-        times = with_mapped_settings(options.reading).times
         self.trace = run.for_checks()
-        self.output = NodeOutput(translated, translated.files or (file,), printed, times)
+        self.output = rules.output_of(run.translated, file)
         self._run = run
         self._rules = rules.rules
         self._reader = rules.reader
@@ -79,7 +75,7 @@ class DeclaredCase:
         self._limits = limits
 
     def with_killed_holders(self, finding: TraceFinding, _case: Case | None = None) -> TraceFinding:
-        """Allow for killed and paused nodes, and for nodes that are a guess."""
+        """Allow for killed and paused nodes."""
         run = self._run
         check = self._check_of(finding)
 
@@ -95,10 +91,7 @@ class DeclaredCase:
             trace = self.trace
             if finding.outcome is TraceOutcome.ACCEPTED:
                 trace = with_clock_options(trace, self._options)
-            captures_pid = any("pid" in template.exact.groupindex for template in self._rules.templates)
-            other_nodes = run.other_nodes()
-            reviewed = ExclusionRun(run.translated, trace, self.output, check, check_instead, other_nodes, captures_pid)
-            return reviewed_exclusion(finding, reviewed)
+            return reviewed_exclusion(finding, ExclusionRun(run.translated, trace, self.output, check, check_instead))
 
     def with_counted_messages(self, finding: TraceFinding) -> TraceFinding:
         """Order the holders by counting messages. Such an acceptance must allow for killed holders like any other."""

@@ -6,17 +6,16 @@ finding stands if they all agree.
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from functools import cache, partial, reduce
+from functools import cache, reduce
 from itertools import islice, product
 from typing import TYPE_CHECKING
 
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic, settle, settle_doubt
 from dscheck.traces.logs.syntax.phrase_readings import PhraseReading
 from dscheck.traces.verdict import TraceResult
-from dscheck.verification.runner.pass_context import PassContext
+from dscheck.verification.runner.pass_context import PassContext, Run
 from dscheck.verification.runner.run_cases import counterpart
 from dscheck.verification.runner.settling import decide_and_settle
 
@@ -39,31 +38,28 @@ def has_open_phrases(context: PassContext) -> bool:
     return context.rules is not None and bool(context.rules.reader.phrases.questions)
 
 
-def decide_by_each_reading(
-    context: PassContext, trace: Trace, file: str, sources: Sequence[str | Trace], *, is_trial: bool
-) -> TraceResult:
-    """Decide a run. The arguments are those of `decide_and_settle`."""
-    options = context.inputs.reading
-    decide_as_read = partial(decide_and_settle, context, trace, file, sources, options, is_trial=is_trial)
+def decide_by_each_reading(run: Run) -> TraceResult:
+    """Decide a run, and settle all its guesses."""
+    context = run.context
     if context.rules is None or not has_open_phrases(context):
-        return decide_as_read()
+        return decide_and_settle(run)
     with context.supervisor.limits.enforced():
-        choices = context.rules.phrase_choices(trace, file)
+        choices = context.rules.phrase_choices(run.trace, run.file)
 
     @cache
     def decided(answers: PhraseReading) -> TraceResult:
         phrases = choices.settled.joined(answers)
         if phrases == PhraseReading():
-            return decide_as_read()
-        reading = options.with_needs(phrases=phrases)
-        if again := context.rereader.as_one_run(trace, sources, reading):
-            return decide_and_settle(context, again, file, sources, reading, is_trial=is_trial)
-        result = decide_as_read()
+            return decide_and_settle(run)
+        reading = run.reading.with_needs(phrases=phrases)
+        if again := context.rereader.as_one_run(run.trace, run.sources, reading):
+            return decide_and_settle(replace(run, trace=again, reading=reading))
+        result = decide_and_settle(run)
         findings = (_doubted(one, _NOT_READ_AGAIN) for one in result.findings)
         return replace(result, findings=tuple(findings))
 
     result = decided(PhraseReading())
-    limit = min(max(_MAX_EVENTS // max(len(trace.events), 1), _MIN_READINGS), _MAX_READINGS)
+    limit = min(max(_MAX_EVENTS // max(len(run.trace.events), 1), _MIN_READINGS), _MAX_READINGS)
     findings = list(result.findings)
     with_too_many = {}
     for at, finding in enumerate(findings):

@@ -127,19 +127,24 @@ class Inputs:
         """Return whether a name is that of a file, as opposed to a trace that the caller has in memory."""
         return file not in self._in_memory
 
-    def remember(self, trace: Trace, file: str, *, position: int) -> None:
-        """Keep what is needed to compare a run with the others. `position` is that of its result."""
+    def remember(self, trace: Trace, file: str, *, position: int, has_local_names: bool) -> None:
+        """Keep what is needed to compare a run with the others.
+
+        Args:
+            position: the index of its result.
+            has_local_names: see `RunOutline`.
+        """
         has_all_files = len(trace.files or (file,)) >= self._file_count
         if self.reading.merge is None and not has_all_files:
-            self._remember_separate_run(self.with_file_doubts(trace), file, position)
+            self._remember_separate_run(self.with_file_doubts(trace), file, position, has_local_names=has_local_names)
         if self.is_read_here(file) and trace.execution_of:
             self.parts.add(trace.name)
             if trace.edges.suite is not None:
                 self.suites[trace.execution_of] = trace.edges.suite
 
-    def _remember_separate_run(self, trace: Trace, file: str, position: int) -> None:
+    def _remember_separate_run(self, trace: Trace, file: str, position: int, *, has_local_names: bool) -> None:
         words = words_of(trace, self._options)
-        outline = outline_of(with_promoted_variables(trace, words), words)
+        outline = outline_of(with_promoted_variables(trace, words), words, has_local_names=has_local_names)
         files = trace.files or (file,)
         is_named = self._in_memory.isdisjoint((file, *files))
         log = file if is_named or trace.execution_of else position  # Traces in memory may share a name.

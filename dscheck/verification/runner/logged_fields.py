@@ -1,6 +1,7 @@
 """Gives the leaders and locks that a log has as fields the same review as those that a rule file declares."""
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 
@@ -9,11 +10,11 @@ from dscheck.language.rules.templates import template_of
 from dscheck.traces.events.event import Event, Fact, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.lifetimes.crashes import with_crash_effects, with_dated_faults
+from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.exclusion_review import ExclusionRun, reviewed_exclusion
 from dscheck.traces.lifetimes.node_output import NodeOutput, is_report
 from dscheck.traces.lifetimes.silences import with_crashes
-from dscheck.traces.lifetimes.subjects import with_resolved_subjects
+from dscheck.traces.lifetimes.subjects import with_dated_subjects
 from dscheck.traces.logs.meaning.detection.writers import GIVEN, nodes_of
 from dscheck.traces.logs.meaning.entries import all_lines
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_mapped_settings
@@ -24,9 +25,7 @@ from dscheck.traces.logs.syntax.files.input_files import has_several_logs
 from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
-from dscheck.traces.logs.templates.needs import OTHER_LINE
 from dscheck.traces.logs.templates.printed_lines import PrintedLines
-from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes, other_nodes
 from dscheck.traces.wording.facts import with_facts
 
 Check = Callable[[Trace], TraceFinding]
@@ -35,7 +34,7 @@ Check = Callable[[Trace], TraceFinding]
 _NAMES_IN_PROSE = [template_of("", f"{name} commits", 0) for name in ("{node}", "[{node}]", "node {node}")]
 
 
-class _HiddenLines(Exception):
+class HiddenLines(Exception):
     """Some lines of a file cannot be assigned to their nodes."""
 
 
@@ -43,33 +42,44 @@ class LoggedFields:
     """Reads the lines of logs again, if a crash or a process id may matter.
 
     Args:
+        files: the sources that can be read again, by name.
         form: the format that the user has named, if any.
     """
 
-    def __init__(self, files: tuple[str, ...], form: str | None, options: ReadOptions) -> None:
+    def __init__(self, files: Mapping[str, str], form: str | None, options: ReadOptions) -> None:
+        self._files = files
         self._form = form
-        self._options = with_mapped_settings(options).with_run(files=files)
+        self._options = with_mapped_settings(options).with_run(files=tuple(files))
         self._mapping = mapping_of(options)
         self._latest: dict[str, PrintedLines] = {}  # It serves all checks, and all runs of a delimited log.
 
-    def reviewed(self, without_crashes: TraceFinding, check: Check, files: Sequence[str], trace: Trace) -> TraceFinding:
+    def reviewed(self, without_crashes: TraceFinding, check: Check, trace: Trace, file: str) -> TraceFinding:
         """Review leaders or locks. A crash ends them, provided that the log would show a later line of its node."""
         finding = without_crashes
+        trace = with_dated_subjects(with_facts(trace, Fact.LOGGED_CRASHES))
+        with suppress(HiddenLines), gc_paused():
+            run = ExclusionRun(trace, trace, self.output_of(trace, file), check, partial(_check_instead, check))
+            if finding.outcome is not TraceOutcome.ACCEPTED and with_crash_effects(trace) is not trace:
+                finding = check(with_crash_effects(trace))
+            return reviewed_exclusion(finding, run, without_crashes)
+        return without_crashes
+
+    def output_of(self, trace: Trace, file: str) -> NodeOutput:
+        """Return all lines of the nodes of a run. They are read on first use.
+
+        Raises:
+            HiddenLines: now or on that use.
+        """
         mapping = self._mapping
-        if self._options.pattern or mapping.pattern or mapping.keep or mapping.carry or trace.system:
-            return finding
-        self._latest = {file: self._latest[file] for file in files if file in self._latest}
-        trace = with_resolved_subjects(with_facts(with_dated_faults(trace), Fact.LOGGED_CRASHES))
-        printed = cache(lambda file: self._lines_of_run(trace, file))
-        output = NodeOutput(trace, files, lambda file, _: printed(file), self._options.times)
-        run = ExclusionRun(trace, trace, output, check, partial(_check_instead, check), _other_nodes(trace))
-        try:
-            with gc_paused():
-                if finding.outcome is not TraceOutcome.ACCEPTED and with_crash_effects(trace) is not trace:
-                    finding = check(with_crash_effects(trace))
-                return reviewed_exclusion(finding, run, without_crashes)
-        except _HiddenLines:
-            return without_crashes
+        names = trace.files or (file,)
+        is_in_memory = not all(name in self._files for name in names)  # It then has no lines but its events.
+        if is_in_memory or self._options.pattern or mapping.pattern or mapping.keep or mapping.carry or trace.system:
+            raise HiddenLines
+        self._latest = {name: self._latest[name] for name in names if name in self._latest}
+        printed = cache(partial(self._lines_of_run, trace))
+        return NodeOutput(
+            trace, [self._files[name] for name in names], lambda own, _: printed(own), self._options.times
+        )
 
     def _lines_of_run(self, trace: Trace, file: str) -> PrintedLines:
         """Return the lines that a run has in a file, with the sources that its events suggest."""
@@ -95,7 +105,7 @@ class LoggedFields:
         ).names
         nodes_by_source = {(printed.sources[writer], node) for writer, node in writers}
         if len(dict(nodes_by_source)) < len(nodes_by_source):
-            raise _HiddenLines
+            raise HiddenLines
         return printed
 
     def _read(self, file: str) -> PrintedLines:
@@ -105,14 +115,14 @@ class LoggedFields:
             return printed
         form = choose(source, self._form, self._options)[0].name
         if form not in LOG_FORMATS:
-            raise _HiddenLines
+            raise HiddenLines
         reader = entry_reader(source, form, self._options, SkippedLines(file, permitted=True))
         # `node = @text` with translations finds the node only in the wordings that it knows, like a pattern.
         translates_node = any(rule.name == "node" and rule.table for rule in self._mapping.rules)
         for line in reader.lines(all_lines):
             if entry := reader.entry(line):
                 if translates_node and GIVEN not in dict(entry.writer):
-                    raise _HiddenLines
+                    raise HiddenLines
                 printed.add(entry, ())
         return printed
 
@@ -123,15 +133,3 @@ def _check_instead(check: Check, trace: Trace, dropped: Collection[Event], added
     rows = zip(*map(events.column, ("node", "seq", "action")), strict=True)
     actions = [None if (node, seq) in keys else action for node, seq, action in rows]
     return check(with_crash_effects(with_crashes(replace(trace, events=events.changed(action=actions)), added)))
-
-
-def _other_nodes(trace: Trace) -> Iterator[OtherNodes]:
-    """Yield the other choices of nodes."""
-    events = packed(trace.events)
-
-    def event_names() -> list[str]:
-        claims = zip(events.column("role"), events.column("holds"), strict=True)
-        return ["hold" if holds else role or OTHER_LINE for role, holds in claims]
-
-    for choice in other_nodes(trace, lambda: [None] * len(events), event_names):
-        yield choice._replace(only_warns="two observers may both log `host=db1 role=leader`")

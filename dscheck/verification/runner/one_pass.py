@@ -22,7 +22,7 @@ from dscheck.verification.runner.delimited_runs import (
 )
 from dscheck.verification.runner.each_reading import decide_by_each_reading
 from dscheck.verification.runner.other_splits import DecidedSplit, decide_other_splits, with_compared_parts
-from dscheck.verification.runner.pass_context import PassContext
+from dscheck.verification.runner.pass_context import PassContext, Run
 from dscheck.verification.runner.separate_runs import with_listed_logs_confirmed, with_related_logs_confirmed
 from dscheck.verification.runner.validation import require_valid_options
 from dscheck.version import version
@@ -95,8 +95,9 @@ def _decide_run(context: PassContext, run: Part, *, position: int) -> TraceResul
     """Decide a run, and keep an outline to compare it with others. `position` is the index of its result."""
     inputs = context.inputs
     trace = context.rereader.for_spec(run.trace, inputs.sources, inputs.reading)
-    result = decide_by_each_reading(context, trace, run.file, inputs.sources, is_trial=False)
-    inputs.remember(trace, run.file, position=position)
+    result = decide_by_each_reading(Run(context, trace, run.file, inputs.sources, inputs.reading))
+    has_local_names = context.binding is not None and context.is_plain and context.binding.recognition.has_local_names
+    inputs.remember(trace, run.file, position=position, has_local_names=has_local_names)
     is_whole_file = inputs.is_read_here(run.file) and not trace.execution_of
     return with_delimiter_advice(result, run.file) if is_whole_file else result
 

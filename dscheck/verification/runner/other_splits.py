@@ -22,7 +22,7 @@ from dscheck.verification.runner.delimited_runs import (
 from dscheck.verification.runner.each_reading import decide_by_each_reading, has_open_phrases
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
 from dscheck.verification.runner.inputs import Inputs
-from dscheck.verification.runner.pass_context import PassContext
+from dscheck.verification.runner.pass_context import PassContext, Run
 
 DecidedSplit = tuple[PossibleRun, TraceResult]
 
@@ -47,7 +47,9 @@ def _decide_in_file(context: PassContext, file: str, runs: dict[str, PossibleRun
     for trace in context.inputs.read(file, reading):
         try:
             if has_open_phrases(context):
-                result = decide_by_each_reading(context, trace, file, [file], is_trial=True)
+                result = decide_by_each_reading(
+                    Run(context, trace, file, [file], context.inputs.reading, is_trial=True)
+                )
             else:
                 result = context.decider.decide(trace, file)
             decided.append((runs[trace.name], result))

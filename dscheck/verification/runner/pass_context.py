@@ -1,7 +1,7 @@
 """What the steps of one pass over the sources share."""
 
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from dscheck.base.progress import Observer
@@ -56,31 +56,23 @@ class PassContext:
         self.decider = Decider(options, rules, self.inputs.files, self.supervisor)
 
 
+@dataclass
 class Run:
     """The files of a run, which can be read and decided under other options.
 
     Attributes:
+        file: the first of its files.
         sources: those among which the run has its files.
         reading: how the run was read.
         is_trial: the run joins logs that were taken for separate runs.
     """
 
-    def __init__(
-        self,
-        context: PassContext,
-        trace: Trace,
-        file: str,
-        sources: Sequence[str | Trace],
-        reading: ReadOptions,
-        *,
-        is_trial: bool,
-    ) -> None:
-        self.context = context
-        self.trace = trace
-        self.file = file
-        self.sources = sources
-        self.reading = reading
-        self.is_trial = is_trial
+    context: PassContext
+    trace: Trace
+    file: str
+    sources: Sequence[str | Trace]
+    reading: ReadOptions
+    is_trial: bool = False
 
     def read_under(self, options: VerifyOptions) -> Trace | None:
         """Read the run with the mapping and the order of other options. Return None if that is impossible."""

@@ -17,6 +17,7 @@ from dscheck.traces.logs.meaning.detection.system_logs import recognized_mapping
 from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name, rank_of_key
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.survey import MAX_LISTED
+from dscheck.traces.logs.plain.times import has_dates
 from dscheck.traces.logs.plain.topic import CLOCKS
 from dscheck.traces.logs.syntax.files.input_files import group_rotations
 from dscheck.traces.logs.syntax.files.sources import open_source
@@ -187,7 +188,9 @@ def _layout_of(binding: Binding) -> tuple[tuple[str, ...], set[str]]:
         recognition = binding.recognition
         nodes = set(recognition.nodes.names.values())
         if len(nodes) > 1 and (recognition.topics or recognition.suggested or has_native_fields(recognition)):
-            columns = filter(None, (recognition.nodes.columns[0], recognition.names, recognition.time))
+            # Dates under different keys can be compared.
+            ticks = None if recognition.time and has_dates(recognition.time) else recognition.time
+            columns = filter(None, (recognition.nodes.columns[0], recognition.names, ticks))
             return (*(column.source for column in columns), recognition.container), nodes
     return (), set()
 

@@ -1,6 +1,6 @@
 """Decides whether to look for plain traces at all. Most logs are none, and must not pay for their recognition."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
@@ -31,7 +31,6 @@ if TYPE_CHECKING:
 _RECOGNIZED = frozenset({Subject.LOCKS, Subject.ROLES, Subject.MESSAGES})
 _BEGINNINGS = {"mutual-exclusion": Meaning.ACQUIRE, "single-leader": Meaning.LEADER}
 _FIRST_LINES = 200  # `begins_as_plain_trace` has seen these
-_MAX_SEARCHED = 1_000_000  # bytes. Searching all of a long log would take longer than checking it.
 _ONLY_NATIVE = ("format", "f", "vars", "vv", "dot")  # a header, or values that JSON would not keep as they are
 
 
@@ -118,17 +117,15 @@ def _may_have_further_topic(report: TraceReport, files: list[str], options: Veri
         return False
     checked = {finding.check for result in report.traces for finding in result.answered}
     meanings = [meaning for check, meaning in _BEGINNINGS.items() if check not in checked]
-    starts = filter(lambda text: text.count(b"\n") > _FIRST_LINES, map(_start_of, files))
-    return any(mentions_strong_name(text, meaning) for text in starts for meaning in meanings)
+    return any(mentions_strong_name(text, meaning) for text in _wordings(files) for meaning in meanings)
 
 
-def _start_of(file: str) -> bytes:
-    text = bytearray()
-    for block in open_source(file).line_blocks("replace", limit_length=False):
-        text += block.data
-        if len(text) >= _MAX_SEARCHED:
-            break
-    return bytes(text)
+def _wordings(files: list[str]) -> Iterator[bytes]:
+    """Yield the distinct lines of each block without their digits. That is far less text to search than the block."""
+    for file in files:
+        for block in open_source(file).line_blocks("replace", limit_length=False):
+            if block.first_line + block.line_count > _FIRST_LINES:
+                yield b"\n".join(set(block.data.translate(None, b"0123456789").split(b"\n")))
 
 
 def _lacks_messages(finding: TraceFinding) -> bool:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -29,6 +30,7 @@ from dscheck.verification.declared.fields import read_rule_file
 from dscheck.verification.runner.explaining.notes import with_sorted_notes
 
 if TYPE_CHECKING:
+    from dscheck.traces.lifetimes.node_output import NodeOutput
     from dscheck.traces.rules.doubting.phrase_choices import PhraseChoices
     from dscheck.verification.declared.translation import Translator
 
@@ -222,6 +224,14 @@ class RuleRun:
         options = self._options
         facts = facts_of(self.reader, self.rules, trace, file, times)
         return RuleChecker(self.rules, trace, facts, is_finished=options.finished, opens_helpers=options.opens_helpers)
+
+    def output_of(self, translated: Trace, file: str) -> "NodeOutput":
+        """Return all lines of the nodes of a trace that `translator` has read."""
+        from dscheck.traces.lifetimes.node_output import NodeOutput
+
+        printed = partial(self.reader.printed_lines, translated.name)
+        times = with_mapped_settings(self._options.reading).times
+        return NodeOutput(translated, translated.files or (file,), printed, times)
 
     def phrase_choices(self, trace: Trace, file: str) -> "PhraseChoices":
         """Return what a trace that `read` has returned leaves open about the captures of several words."""

@@ -19,7 +19,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.runs.grouping import name_of, repeated_files
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.runner.each_reading import decide_by_each_reading
-from dscheck.verification.runner.pass_context import PassContext
+from dscheck.verification.runner.pass_context import PassContext, Run
 from dscheck.verification.runner.trial_merge import (
     Log,
     combinations,
@@ -89,7 +89,7 @@ def _decide_merged(context: PassContext, sources: Sequence[str | Trace]) -> Trac
     reading = context.inputs.reading
     (run,) = context.rereader.runs_in(sources, reading, merge=True)
     trace = context.rereader.for_spec(run.trace, sources, replace(reading, merge=True))
-    result = decide_by_each_reading(context, trace, run.file, sources, is_trial=True)
+    result = decide_by_each_reading(Run(context, trace, run.file, sources, reading, is_trial=True))
     if not is_accepted(result):
         return result
     # Separate runs may repeat a file, but its doubled events must not be what explains the others.

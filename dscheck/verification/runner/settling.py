@@ -1,55 +1,65 @@
 """Decides a run, and settles the guesses with which it was read.
 
-An alternative is the same files under further options, such as `--field lock=job`. This module reads and decides them
-under each one that a guess yields, and leaves the comparison to `settle`. The files that were taken for separate runs
-come here too when they are tried as one, so guesses about the run and the node are combined.
+An alternative is the same files under further options, such as `--field lock=job`, or the same events with other nodes.
+The files that were taken for separate runs come here too when they are tried as one, so guesses about the run and the
+node are combined.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import causality, mutual_exclusion, single_leader
 from dscheck.traces.events.durations import has_unit, in_unit
-from dscheck.traces.events.event import Fact, Trace
+from dscheck.traces.events.event import Fact
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
 from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS
-from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.writer_labels import normalized
 from dscheck.traces.verdict import TraceResult
-from dscheck.verification.runner.pass_context import PassContext, Run
+from dscheck.verification.runner.node_guess import NodeGuess, Reading
+from dscheck.verification.runner.pass_context import Run
 from dscheck.verification.runner.run_cases import counterpart
 
 _REMEDY = "Pass --mapping with a file that says `ts = {key}` if `ts` is a logical clock, or `ts = ts` if it is a time."
 
 
-def decide_and_settle(
-    context: PassContext,
-    trace: Trace,
-    file: str,
-    sources: Sequence[str | Trace],
-    reading: ReadOptions,
-    *,
-    is_trial: bool,
-) -> TraceResult:
-    """Return the settled result of a run. The arguments are those of `Run`."""
-    run = Run(context, trace, file, sources, reading, is_trial=is_trial)
+def decide_and_settle(run: Run) -> TraceResult:
+    """Return the settled result of a run."""
     # If one file needs the logger's times, all files must use them, or their times could not be compared.
-    if Fact.BY_LINE_TIMES in trace.edges.facts and len(trace.files) > 1:
-        run.trace = run.by_line_times() or trace
+    if Fact.BY_LINE_TIMES in run.trace.edges.facts and len(run.trace.files) > 1:
+        run = replace(run, trace=run.by_line_times() or run.trace)
     result = run.decided(run.trace)
-    if context.supervisor.is_interrupted:
+    if run.context.supervisor.is_interrupted:
         return result
-    if context.binding is not None or _may_rest_on_keys(result, run):
-        from dscheck.verification.runner.bound_runs import settled_by_keys
+    bound = None
+    if run.context.binding is not None or _may_rest_on_keys(result, run):
+        from dscheck.verification.runner.bound_runs import bound_run
 
-        result = settled_by_keys(result, run)
-    return _settled_by_logger(result, run)
+        if bound := bound_run(run):
+            run, result = bound.with_telling_records(result)
+    nodes = NodeGuess(run, bound)
+    times = cache(partial(_loggers_times, result, run))
+
+    def guesses(finding: TraceFinding) -> Iterator[Guess[Reading]]:
+        yield Guess(GuessTopic.NODE, FindingKind.GUESSED_NODE, nodes.alternatives)
+        if bound is not None:
+            yield from bound.guesses(finding)
+        yield Guess(GuessTopic.TIME, FindingKind.TWO_TIMES, lambda _: times())
+
+    def check(finding: TraceFinding, reading: Reading) -> TraceFinding:
+        if callable(reading):
+            return reading(finding)
+        assert bound is not None
+        return bound.finding_under(finding, reading)
+
+    settled = [settle(one, guesses(one), partial(check, one)) for one in map(nodes.with_hints, result.findings)]
+    result = replace(result, findings=tuple(one.finding for one in settled))
+    return result if bound is None else bound.described(result, [one.statement for one in settled])
 
 
 def _may_rest_on_keys(result: TraceResult, run: Run) -> bool:
@@ -69,18 +79,14 @@ def _may_rest_on_keys(result: TraceResult, run: Run) -> bool:
     )
 
 
-def _settled_by_logger(result: TraceResult, run: Run) -> TraceResult:
-    """Settle the guess that a counter such as `ts=17` is a simulated time. If it is Lamport's, it is no time at all."""
+def _loggers_times(result: TraceResult, run: Run) -> list[Alternative[Reading]]:
+    """Return the alternative to taking a counter such as `ts=17` for a simulated time. Lamport's is no time at all."""
     # A nonzero duration without a unit, such as `--lease 5`, says that the counter measures time.
     counts_ticks = any(not has_unit(one) and in_unit(one, "ns") for one in run.context.options.durations().values())
     if Fact.BY_COUNTER not in run.trace.edges.facts or counts_ticks or result.outcome is TraceOutcome.UNKNOWN:
-        return result
-    dated = run.by_line_times()
-    if dated is None:
-        return result
+        return []
+    if (dated := run.by_line_times()) is None:
+        return []
     problem = "The logger's timestamps and the field `ts` give different results."
     evidence = Doubt(Cause.AMBIGUOUS, problem, _REMEDY.format(key=dated.edges.time_key))
-    alternative = Alternative(evidence, run.decided(dated))
-    guess = Guess(GuessTopic.TIME, FindingKind.TWO_TIMES, lambda _: [alternative])
-    findings = (settle(one, [guess], partial(counterpart, one)).finding for one in result.findings)
-    return replace(result, findings=tuple(findings))
+    return [Alternative(evidence, partial(counterpart, other=run.decided(dated)))]

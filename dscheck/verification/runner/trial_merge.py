@@ -56,6 +56,7 @@ class RunOutline:
         period: the nanoseconds after which its timestamps repeat; 0 if they never do.
         is_dated: its timestamps are dates or Unix times, and not counted from the start of the run.
         is_whole: it is a plain trace of several nodes, as a test or a simulation writes one for each run.
+        has_local_names: another file of the same run may use the names of its nodes, as each host has a thread 1.
     """
 
     nodes: frozenset[str]
@@ -67,6 +68,7 @@ class RunOutline:
     is_dated: bool
     has_header: bool
     is_whole: bool = False
+    has_local_names: bool = False
 
 
 @record
@@ -253,7 +255,7 @@ def _describe(together: TraceResult | str) -> str:
     return f"are {together.outcome}{detail}."
 
 
-def outline_of(trace: Trace, words: Mapping[str, str]) -> RunOutline | None:
+def outline_of(trace: Trace, words: Mapping[str, str], *, has_local_names: bool = False) -> RunOutline | None:
     """Return the outline of a trace, or None if no other file can continue it. Jepsen writes whole histories."""
     if trace.format.startswith("jepsen"):
         return None
@@ -296,6 +298,7 @@ def outline_of(trace: Trace, words: Mapping[str, str]) -> RunOutline | None:
         is_dated=bool(scales - {"", SECONDS}),
         has_header=trace.has_header,
         is_whole=is_loose(trace.header) and len(nodes_in(events)) > 1,
+        has_local_names=has_local_names,
     )
 
 
@@ -351,7 +354,7 @@ def _unless_separated(one: RunOutline, other: RunOutline, shared: frozenset[_Sub
     has_same_node = not one.nodes.isdisjoint(other.nodes)
     if one.has_header and other.has_header and has_same_node:
         return frozenset()  # each header begins an execution of that node
-    if one.is_whole and other.is_whole and has_same_node and not _are_concurrent(one, other):
+    if one.is_whole and other.is_whole and has_same_node and not (one.has_local_names and _are_concurrent(one, other)):
         return frozenset()
     if one.times is None or other.times is None or one.scale != other.scale:
         return shared

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from dscheck.traces.events.event import Fact, Place
+from dscheck.traces.lifetimes.contested_claims import contested_nodes
 from dscheck.traces.lifetimes.node_output import is_later
 from dscheck.traces.lifetimes.restarts import Line, split_at_restarts
-from dscheck.traces.lifetimes.rivals import contested_nodes
 from dscheck.traces.wording.facts import with_facts
 from tests.support.short_traces import trace_in
 

@@ -316,9 +316,29 @@ GUESSES = {
         "rejected",
     ),
     "two workers on a host": (
-        "host=g worker=1 role=leader term=2; host=h worker=3 role=follower term=2; host=g worker=2 role=leader term=2",
+        (
+            "host=g worker=1 role=leader term=2; host=g worker=2 role=follower term=2; "
+            "host=h worker=3 role=follower term=2; host=g worker=2 role=leader term=2"
+        ),
         "unknown -> rejected",
     ),
+    "a leader with a pool of workers": (
+        "node=h worker=1 role=follower term=2; " + "; ".join(f"node=g worker={n} role=leader term=2" for n in "121"),
+        "accepted with a warning",
+    ),
+    "a leader that logs its peers": (
+        "host=g port=1 role=leader term=2; host=h port=1 role=follower term=2; host=g port=2 role=leader term=2",
+        "accepted with a warning",
+    ),
+    "a message to oneself": (
+        "node=a kind=send lc=1; node=a kind=recv lc=2; node=b kind=send lc=7",
+        "accepted with a warning",
+    ),
+    "a counter that ticks": (
+        "node=a kind=send msg_id=m n=5; node=a kind=send msg_id=o n=6; node=b kind=recv msg_id=o n=3",
+        "accepted with a warning",
+    ),
+    "an offset": ("node=a kind=send msg_id=m offset=10; node=b kind=recv msg_id=m offset=3", "accepted"),
     "two threads on a host": (
         "host=g thread=1 role=leader term=2; host=h thread=3 role=follower term=2; host=g thread=2 role=leader term=2",
         "accepted",
@@ -445,13 +465,24 @@ def test_what_contradicts_the_sample_counts_however_late_it_comes(late, outcome,
     assert summary(verify([path], parse_options([path]))) == outcome
 
 
-@pytest.mark.parametrize(("second", "outcome"), [((2, 3), "unknown"), ((5, 6), "accepted"), (None, "accepted")])
-def test_files_of_the_same_threads_are_one_run_only_if_their_times_overlap(second, outcome, tmp_path):
+@pytest.mark.parametrize(
+    ("second", "keys", "outcome"),
+    [
+        ((2, 3), "thread={thread}", "unknown"),
+        ((5, 6), "thread={thread}", "accepted"),
+        (None, "thread={thread}", "accepted"),
+        ((2, 3), "thread={thread} run_id={name}", "accepted"),
+        ((2, 3), "node={thread}", "accepted"),
+        ((2, 3), "process={thread} host={name}", "unknown"),
+    ],
+)
+def test_files_of_namesakes_are_one_run_only_if_their_times_overlap_on_two_hosts(second, keys, outcome, tmp_path):
     def holds(name, times):
         steps = [(1, "enter_cs"), (1, "exit_cs"), (2, "enter_cs"), (2, "exit_cs"), (1, "x")]
         stamps = [f"2026-03-01T10:00:0{time}Z " for time in times] if second else [""] * len(steps)
         lines = (
-            f"{stamp}thread={thread} event={event}\n" for stamp, (thread, event) in zip(stamps, steps, strict=True)
+            f"{stamp}{keys.format(thread=thread, name=name[0])} event={event}\n"
+            for stamp, (thread, event) in zip(stamps, steps, strict=True)
         )
         (path := tmp_path / name).write_text("".join(lines), "utf-8")
         return str(path)
@@ -460,6 +491,28 @@ def test_files_of_the_same_threads_are_one_run_only_if_their_times_overlap(secon
     times = [f"{start}.1", f"{start}.2", f"{start}.3", f"{end}.1", f"{end}.2"]
     paths = [holds("g.log", ["0.1", "0.2", "1.1", "4.1", "4.2"]), holds("h.log", times)]
     assert verify(paths, parse_options(paths)).outcome == outcome
+
+
+@pytest.mark.parametrize(("start", "outcome"), [(1, "unknown"), (8, "accepted")])
+def test_files_with_other_keys_of_node_and_time_may_be_one_run(start, outcome, tmp_path):
+    def holds(node_key, time_key, first):
+        steps = enumerate([(1, "enter_cs"), (1, "exit_cs"), (2, "enter_cs"), (2, "exit_cs")])
+        records = (
+            {time_key: f"2026-03-01T10:00:{first + 2 * at:02}.5Z", node_key: f"{node_key}{node}", "event": event}
+            for at, (node, event) in steps
+        )
+        (path := tmp_path / f"{node_key}.jsonl").write_text("".join(json.dumps(one) + "\n" for one in records))
+        return str(path)
+
+    paths = [holds("node", "time", 0), holds("worker", "ts", start)]
+    assert verify(paths, parse_options(paths)).outcome == outcome
+
+
+@pytest.mark.parametrize(("pid", "outcome"), [(7, "accepted"), (9, "unknown")])
+def test_a_second_process_is_found_after_many_heartbeats(pid, outcome, tmp_path):
+    heartbeats = ["node=a pid=7 role=leader term=1; node=b pid=8 role=follower term=1"] * 120
+    path = written("; ".join([*heartbeats, f"node=a pid={pid} role=leader term=1", heartbeats[0]]), tmp_path)
+    assert summary(verify([path], parse_options([path]))) == outcome
 
 
 @pytest.mark.parametrize(("first", "outcome"), [("a:crash", "accepted"), ("c:crash", "rejected")])
@@ -491,7 +544,8 @@ def test_conversion_does_not_decide_a_guess(tmp_path):
 
 def test_a_topic_that_begins_late_is_checked_beside_own_fields(tmp_path):
     roles = "; ".join(f"node=a role=leader term={term}; node=b role=follower term={term}" for term in range(300))
-    path = written(f"{roles}; node=a event=enter_cs; node=b event=enter_cs", tmp_path)
+    padding = "; ".join([f"INFO {'.' * 10_000}"] * 120)
+    path = written(f"{roles}; {padding}; node=a event=enter_cs; node=b event=enter_cs", tmp_path)
     assert summary(verify([path], parse_options([path]))) == "rejected"
 
 

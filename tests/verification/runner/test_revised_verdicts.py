@@ -238,5 +238,5 @@ def test_a_crash_excuses_nothing_if_the_other_lines_cannot_be_read(tmp_path, mon
     monkeypatch.setattr(logged_fields, "reviewed_exclusion", acquitting)
     file = tmp_path / name
     file.write_text(f"{text}\n")
-    fields = logged_fields.LoggedFields((str(file),), None, ReadOptions())
-    assert fields.reviewed(REJECTED, None, [str(file)], replace(trace_in("a leader"), system=system)) == REJECTED
+    fields = logged_fields.LoggedFields({str(file): str(file)}, None, ReadOptions())
+    assert fields.reviewed(REJECTED, None, replace(trace_in("a leader"), system=system), str(file)) == REJECTED

@@ -89,7 +89,7 @@ def _peer_key(survey: Survey, side: str, rows: list[int], nodes: dict[int, str])
 
 
 def _unknown_keys(survey: Survey) -> list[Column]:
-    columns = (survey.columns[key] for key in survey.keys if key not in survey.stated.fields.values())
+    columns = (column for column in survey.logged if column.source not in survey.stated.fields.values())
     return [column for column in columns if all(rank_of_key(column.key, field) is None for field in KEYS)]
 
 

@@ -10,7 +10,7 @@ from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.traces.events.event import CRASH
 from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, NODE_KEYS
-from dscheck.traces.logs.meaning.vocabulary import Meaning, name_of, rank_of_key, unit_of_key
+from dscheck.traces.logs.meaning.vocabulary import Meaning, name_of, rank_of_key, unit_of_key, word_set, words_in
 from dscheck.traces.logs.plain.clocks import recognize_clocks
 from dscheck.traces.logs.plain.leaders import recognize_leaders, rules_of_reports
 from dscheck.traces.logs.plain.locks import own_locks, recognize_locks
@@ -23,6 +23,8 @@ from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic, origin, trans
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT
 from dscheck.traces.logs.syntax.writer_labels import normalized
 
+RUN_WORDS = word_set("run trial scenario episode test experiment")
+_WITHIN_A_HOST = word_set("thread tid goroutine task worker pid")
 _MAX_UNREAD_NAMES = 3
 _SHORT_NAME = lazy_pattern(r"[\w.-]{1,30}")
 
@@ -157,6 +159,19 @@ class Recognition:
         is_known = any(normalized(column.key) in (*NODE_KEYS, *HOST_KEYS) or column.key[0] == "@" for column in columns)
         return len(columns) == 1 and not is_known and len(set(self.nodes.names.values())) > 1
 
+    @cached_property
+    def has_local_names(self) -> bool:
+        """Whether namesakes in two files may be different nodes of one run.
+
+        They may if they are threads or on different hosts, unless a key such as `run_id` has a value for each file.
+        """
+        files = self.survey.columns[FILE]
+        of_files = [column for column in self.survey.logged if column.follows(files)]
+        if any(RUN_WORDS.intersection(words_in(column.key)) for column in of_files):
+            return False
+        has_hosts = any(normalized(column.key) in HOST_KEYS for column in of_files)
+        return has_hosts or any(_WITHIN_A_HOST.intersection(words_in(column.key)) for column in self.nodes.columns)
+
     def likely_node_key(self) -> str | None:
         """Return the unread key that most resembles a node: all events have it, and it has few values."""
         rows = [row for topic in self.topics for row in topic.rows] or range(len(self.survey.records))
@@ -165,8 +180,7 @@ class Recognition:
             self.time,
             *(one for topic in self.topics for some in topic.sources.values() for one in some),
         ]
-        columns = (self.survey.columns[key] for key in self.survey.keys)
-        usable = [one for one in columns if one not in read and one.covers(rows) and one.is_scalar_at(rows)]
+        usable = [one for one in self.survey.logged if one not in read and one.covers(rows) and one.is_scalar_at(rows)]
         varying = [column for column in usable if len(column.names_at(rows)) > 1 and column.key != "level"]
         if varying:
             return min(varying, key=lambda column: len(column.names_at(rows))).source
@@ -181,8 +195,9 @@ class Recognition:
 
     def likely_event_key(self) -> str | None:
         """Return a key outside the vocabulary that has at least two names of it, if no topic is read."""
-        columns = (self.survey.columns[key] for key in self.survey.keys if not self.topics)
-        unknown = (column for column in columns if rank_of_key(column.key, "event") is None)
+        unknown = (
+            column for column in self.survey.logged if not self.topics and rank_of_key(column.key, "event") is None
+        )
         known_names = {one.source: sum(map(bool, map(name_of, one.names_at(one.values)))) for one in unknown}
         return next((key for key, count in known_names.items() if count > 1), None)
 
@@ -205,7 +220,7 @@ class Recognition:
         lines += [f"text = {key}" for key in sorted({one.message_key for one in of_events} - {""})]
         lines += self.nodes.rules
         if self.time is not None:
-            lines.append(f"ts = {self.time.source}")
+            lines += [f"ts = {source}" for source in (self.time.source, *self.time.further_sources)]
             if unit := unit_of_key(self.time.key):
                 lines.append(f"time_unit = {unit}")
         if (

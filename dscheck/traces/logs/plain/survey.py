@@ -53,12 +53,14 @@ class Column(NamedTuple):
         source: its path in a mapping file.
         placeholders: what some records have logged in place of a value, such as `-1` for a term.
         has_pairs: the values are the words of messages, in which pairs may follow them.
+        further_sources: the paths of the same values in other files.
     """
 
     source: str
     values: dict[int, Any]
     placeholders: frozenset[str] = frozenset()
     has_pairs: bool = False
+    further_sources: tuple[str, ...] = ()
 
     @property
     def key(self) -> str:
@@ -75,6 +77,11 @@ class Column(NamedTuple):
     def names_at(self, rows: Iterable[int]) -> set[str]:
         """Return the distinct values of some records, as text."""
         return {str(self.values[row]) for row in rows if row in self.values}
+
+    def follows(self, other: "Column") -> bool:
+        """Return whether it varies, but only where another column does, as a host does with the files."""
+        pairs = {(other.values.get(row), str(value)) for row, value in self.values.items()}
+        return len(dict(pairs)) == len(pairs) and len(self.names_at(self.values)) > 1
 
     def is_scalar_at(self, rows: Iterable[int]) -> bool:
         """Return whether these records have only strings and integers, as names are."""
@@ -131,6 +138,11 @@ class Survey:
     def keys(self) -> list[str]:
         """The paths of all logged keys."""
         return [path for path in self.columns if not path.startswith("@")]
+
+    @property
+    def logged(self) -> list[Column]:
+        """The columns of those keys."""
+        return [self.columns[path] for path in self.keys]
 
     @property
     def listed_keys(self) -> str:

@@ -7,6 +7,7 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.logs.meaning.detection.log_fields import resembles_time
 from dscheck.traces.logs.meaning.vocabulary import word_set, words_in
 from dscheck.traces.logs.plain.survey import Column, Survey
+from dscheck.traces.logs.syntax.service_logs.log_lines import FILE
 
 _TIME_WORDS = word_set("time timestamp ts date epoch unix millis micros nanos now utc")
 _DECIMAL_COMMA = lazy_pattern(r"\d+,\d+")  # as a German spreadsheet saves 1.5
@@ -43,13 +44,29 @@ def time_column(survey: Survey, rows: list[int], clocks: list[Column]) -> Column
     if "ts" in survey.stated.fields:
         return columns[0] if columns else None
     usable = [column for column in columns if is_time(column) and column.covers(rows)]
+    usable = usable or _dates_of_each_file(survey, columns, rows)
     usable = usable or [column for column in survey.columns.values() if _dates_every_record(survey, column)][:1]
     return min(usable, key=lambda one: (counts_ticks(one), len(one.values) < len(survey.records)), default=None)
 
 
+def has_dates(column: Column) -> bool:
+    """Return whether all values of a column are dates or Unix times."""
+    return all(map(resembles_time, column.values.values()))
+
+
+def _dates_of_each_file(survey: Survey, columns: list[Column], rows: list[int]) -> list[Column]:
+    """Return one column for the dates of files that each have a key of their own, as two services may."""
+    dated = list(filter(has_dates, columns))
+    files = [file for column in dated for file in survey.columns[FILE].names_at(column.values)]
+    values = {row: value for column in dated for row, value in column.values.items()}
+    if len(dated) < 2 or len(set(files)) < len(files) or not values.keys() >= set(rows):
+        return []
+    return [Column(dated[0].source, values, further_sources=tuple(column.source for column in dated[1:]))]
+
+
 def _dates_every_record(survey: Survey, column: Column) -> bool:
     """Return whether a key outside the vocabulary, such as `epochMillis`, has a date or a Unix time in every record."""
-    is_dated = len(column.values) == len(survey.records) and all(map(resembles_time, column.values.values()))
+    is_dated = len(column.values) == len(survey.records) and has_dates(column)
     return is_dated and bool(_TIME_WORDS.intersection(words_in(column.key))) and column not in survey.candidates("ttl")
 
 

@@ -100,7 +100,9 @@ def joined(columns: Iterable[Column]) -> str:
 
 def origin(what: str, columns: Iterable[Column]) -> list[str]:
     """Return a phrase such as "node from `pid`", or none if there is no column."""
-    names = " or ".join(source_name(column.source) for column in columns)
+    names = " or ".join(
+        source_name(source) for column in columns for source in (column.source, *column.further_sources)
+    )
     return [f"{what} from {names}"] if names else []
 
 

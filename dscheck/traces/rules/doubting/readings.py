@@ -1,7 +1,7 @@
 """One way to read a trace for rules, and the other ways that the log leaves open.
 
-A reading fixes how fine the timestamps are, which node each event has, and which node an unclear value stands for. It
-has the columns in the order of the lines, and in up to three other orders. All of these are built only on demand.
+A reading fixes how fine the timestamps are, and which node an unclear value stands for. It has the columns in the
+order of the lines, and in up to three other orders. All of these are built only on demand.
 """
 
 from dataclasses import replace
@@ -15,7 +15,6 @@ from dscheck.language.rules.terms import (
     terms_of,
     uses,
 )
-from dscheck.traces.account import Doubt
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.whole_seconds import coarse_reading, times_along_lines
 from dscheck.traces.events.arrays import np
@@ -23,7 +22,6 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
 from dscheck.traces.logs.templates.needs import declares_lines
 from dscheck.traces.rules.doubting.export_views import with_unordered_ties
-from dscheck.traces.rules.doubting.guessed_nodes import OtherNodes, other_nodes_of
 from dscheck.traces.rules.evaluating.claim_terms import ORDERING
 from dscheck.traces.rules.evaluating.columns import Log
 from dscheck.traces.rules.evaluating.node_aliases import Aliases
@@ -36,7 +34,7 @@ class RuleReading:
 
     Args:
         is_finished: the run came to rest.
-        is_variant: the trace is one that another reading has derived, and is taken as it is.
+        is_fine: whole seconds are taken as exact.
         assumed_aliases: a guess at the nodes that some unclear values stand for.
     """
 
@@ -47,21 +45,20 @@ class RuleReading:
         facts: LogFacts,
         *,
         is_finished: bool = False,
-        is_variant: bool = False,
+        is_fine: bool = False,
         assumed_aliases: Aliases | None = None,
     ) -> None:
         self.rules = rules
         self.facts = facts
         self._fine_trace = trace
         self._is_finished = is_finished
-        self._is_variant = is_variant
+        self._is_fine = is_fine
         self._assumed_aliases = assumed_aliases
-        self._of_other_nodes: dict[Doubt, RuleReading] = {}
 
     @cached_property
     def trace(self) -> Trace:
         """The coarse reading, if there is one. It decides most claims, so that the fine one is seldom built."""
-        coarse = None if self._is_variant else coarse_reading(self._fine_trace)
+        coarse = None if self._is_fine else coarse_reading(self._fine_trace)
         return coarse or self._fine_trace
 
     @cached_property
@@ -99,34 +96,16 @@ class RuleReading:
     @cached_property
     def fine(self) -> "RuleReading | None":
         """The reading that takes whole seconds as exact, unless this one does."""
-        return None if self.trace is self._fine_trace else self._variant(self._fine_trace)
-
-    @cached_property
-    def other_nodes(self) -> list[OtherNodes]:
-        """The other nodes that the events may have, if theirs are a guess."""
-        return other_nodes_of(self.trace)
-
-    def with_nodes(self, nodes: OtherNodes) -> "RuleReading":
-        """Return a reading in which only the field `node` differs. The order of the events stays."""
-        if nodes.doubt not in self._of_other_nodes:
-            names = iter(nodes.names)
-            events = packed(self.trace.events).mapped(
-                lambda one: replace(one, other={**one.other, "node": next(names)})
-            )
-            trace = replace(self.trace, events=events)
-            self._of_other_nodes[nodes.doubt] = self._variant(trace)
-        return self._of_other_nodes[nodes.doubt]
+        return None if self.trace is self._fine_trace else self._derived(self._assumed_aliases, is_fine=True)
 
     def with_aliases(self, aliases: Aliases) -> "RuleReading":
         """Return a reading in which some unclear values stand for the given nodes."""
-        return self._derived(self._fine_trace, aliases, is_variant=False)
+        return self._derived(aliases, is_fine=False)
 
-    def _variant(self, trace: Trace) -> "RuleReading":
-        return self._derived(trace, self._assumed_aliases, is_variant=True)
-
-    def _derived(self, trace: Trace, aliases: Aliases | None, *, is_variant: bool) -> "RuleReading":
+    def _derived(self, aliases: Aliases | None, *, is_fine: bool) -> "RuleReading":
+        trace = self._fine_trace
         return RuleReading(
-            self.rules, trace, self.facts, is_finished=self._is_finished, is_variant=is_variant, assumed_aliases=aliases
+            self.rules, trace, self.facts, is_finished=self._is_finished, is_fine=is_fine, assumed_aliases=aliases
         )
 
     # --- Other orders ---

@@ -1,29 +1,33 @@
-"""Finds the other nodes that a run may have, if nothing states its nodes and the log contradicts the reader's guess.
+"""Finds the other nodes that a run may have although no key of its records names them: streams, files and processes.
 
 Two logs are *replicas* if their events overlap in time, and one node has the same event in both. Rotations do not
 overlap, and the logs of different topics have different events.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
-from functools import partial
-from typing import NamedTuple
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.durations import NANOSECONDS
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import NOTHING, Place, Trace
 from dscheck.traces.events.packed_events import at_nodes, packed
+from dscheck.traces.lifetimes.origins import origins_of
 from dscheck.traces.logs.meaning.layout_advice import node_rule, varying_keys
 from dscheck.traces.logs.meaning.summary import source_name
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.origins import are_concurrent, joined
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST, PID
 from dscheck.traces.logs.syntax.times.timestamps import SECOND
 from dscheck.traces.logs.templates.needs import OTHER_LINE
+
+if TYPE_CHECKING:
+    from dscheck.traces.lifetimes.node_output import NodeOutput
+    from dscheck.traces.lifetimes.restarts import Line
 
 Stream = tuple[tuple[str, str], ...]  # the labels that a collector has given a line
 _MAX_LABELS = 8
@@ -35,33 +39,67 @@ class OtherNodes(NamedTuple):
     Attributes:
         joins_nodes: some events of different nodes get the same one, so a violation may also disappear.
         only_warns: why the evidence is too weak to withhold an acceptance, if it is.
+        last_lines: for the nodes that are processes, the line after which each has ended.
     """
 
     names: list[str]
     doubt: Doubt
     joins_nodes: bool = False
     only_warns: str = ""
+    last_lines: Mapping[str, "Line"] = NOTHING
 
 
-def other_nodes_of(trace: Trace) -> list[OtherNodes]:
-    """Return the other nodes of a trace that was read for rules, whose events keep their streams."""
+def by_logs(trace: Trace, *, is_declared: bool) -> Iterator[OtherNodes]:
+    """Yield each choice of nodes for which the streams, the files or the times of a run give evidence."""
     events = packed(trace.events)
-    return list(other_nodes(trace, lambda: events.field_values(STREAM).tolist(), partial(events.column, "action")))
 
+    def event_names() -> Sequence[str | None]:
+        if is_declared:
+            return [origin.match.template.event for origin in origins_of(trace)]
+        claims = zip(*map(events.column, ("holds", "role", "action")), strict=True)
+        return ["hold" if holds else role or action or OTHER_LINE for holds, role, action in claims]
 
-def other_nodes(
-    trace: Trace, streams: Callable[[], Sequence[Stream | None]], event_names: Callable[[], Sequence[str | None]]
-) -> Iterator[OtherNodes]:
-    """Yield each other choice of nodes for which a run gives evidence.
-
-    Args:
-        streams: returns the stream of each event whose node comes from a collector.
-        event_names: returns the name that each event has in the rule file.
-    """
     if "export" in trace.format:
-        yield from _by_streams(trace, streams())
+        streams = [one.logged.get(STREAM) for one in origins_of(trace)] if is_declared else None
+        yield from _by_streams(trace, streams or events.field_values(STREAM).tolist())
     yield from _by_files(trace, event_names)
     yield from _by_pieces(trace, event_names)
+
+
+def by_processes(
+    trace: Trace, nodes: Sequence[str], output: "NodeOutput", *, captures_pid: bool
+) -> Iterator[OtherNodes]:
+    """If the processes of one of some nodes write in turns, make each a node that ends at its last line.
+
+    Args:
+        captures_pid: the process ids come from templates, so that a mapping cannot read them.
+    """
+    from dscheck.traces.lifetimes.restarts import successions
+
+    names: dict[tuple[str, Place], str] = {}
+    last_lines: dict[str, Line] = {}
+    for node in nodes:
+        lines = [line for line in output.lines_of(node) if (node, line.process) in trace.edges.processes]
+        processes = [line.process for line in lines]
+        restarts = len(list(successions(processes)))
+        if len(set(processes)) > restarts + 1:
+            for line in lines:
+                name = f"{node}/{line.process}"
+                names[node, line.place] = name
+                last_lines[name] = line
+    if not names:
+        return
+    node, _ = next(iter(names))
+    key = trace.edges.guessed_nodes[node]
+    problem = "Processes that run at the same time are taken for one node."
+    remedy = (
+        f"Pass --mapping with a file that has `node = {key}` if they do not compete, and otherwise:\n"
+        f'  node = {key} + "/" + {PID}'
+    )
+    if captures_pid:
+        remedy = "Add `node={node}/{pid}` to each `as`, or `node={node}` if they do not compete."
+    of_events = [names.get((event.node, event.place), event.node) for event in trace.events]
+    yield OtherNodes(of_events, Doubt(Cause.AMBIGUOUS, problem, remedy), last_lines=last_lines)
 
 
 def _by_streams(trace: Trace, streams: Sequence[Stream | None]) -> Iterator[OtherNodes]:
