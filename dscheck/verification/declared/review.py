@@ -54,19 +54,6 @@ _HINTS: dict[tuple[str, str], str] = {
 }
 
 
-def with_reading_doubts(findings: Sequence[TraceFinding], doubts: Sequence[Doubt]) -> tuple[TraceFinding, ...]:
-    """Make every finding unknown if there are doubts. An event that was not read can also cause a rejection."""
-    if not doubts:
-        return tuple(findings)
-    first = doubts[0]
-    short = Doubt(first.cause, "The events were not read as declared.", "Resolve that first.", first.place)
-    reviewed = (
-        one if one.check == INPUT else settle_doubt(one, GuessTopic.EVENT, FindingKind.UNDECIDED, short)
-        for one in findings
-    )
-    return (unknown(INPUT, FindingKind.DECLARATIONS, *doubts), *reviewed)
-
-
 def unless_one_file_node(finding: TraceFinding, writers: Collection[str], file_nodes: Collection[str]) -> TraceFinding:
     """Make a finding that compares nodes unknown if no line names a node, so that the whole file became one node."""
     nodes = list(writers)
@@ -157,13 +144,6 @@ def _may_record(template: Template, step: str, words: Mapping[str, str], *, is_u
         return True
     word = name.filled({}).lower()
     return is_unmatched and may_name_rule(words.get(word, word), step)
-
-
-def unless_vectors_are_guessed(finding: TraceFinding, guess: Doubt | None) -> TraceFinding:
-    """Make a rejection unknown if the order of its events rests on a guess at the owners of vector entries."""
-    if guess is None or finding.outcome is not TraceOutcome.REJECTED or finding.check == replicated_log.CHECK:
-        return finding
-    return settle_doubt(finding, GuessTopic.CLOCK, FindingKind.ASSUMPTION, guess)
 
 
 def no_check_applies(keys: Collection[str]) -> TraceFinding:

@@ -97,7 +97,10 @@ def alternatives(
         elif is_of_rule(finding):  # With peers or a pool, the key would vary at every node.
             is_likely = any(len(set(names)) == 1 < len(names) for names in _parts_by_node(read(finer) or trace))
         else:
-            is_likely = resumes_a_term(trace)
+            # If each worker of a host says only once that it leads, that is no heartbeat.
+            is_of_host = normalized(node) in SHARED_KEYS and _name_of(column) in _OF_PROCESSES
+            has_repeats = len(column.names_at(column.values)) < len(column.values)
+            is_likely = (is_of_host and not has_repeats) or resumes_a_term(trace)
         reason = "" if is_likely else "a leader that repeats its role may log a peer or a worker of its pool"
         problem = f"Records that differ in `{key}` are taken for those of one node."
         yield checked(problem, finer, remedy, must_decide=is_rejected, is_stricter=True, only_warns=reason)

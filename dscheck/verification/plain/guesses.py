@@ -47,17 +47,13 @@ def guesses_about(topic: Topic, binding: Binding, *, is_plain: bool) -> Iterator
     """
     for row in _GUESSES:
         if topic.check in row.checks and (is_plain or row.of_own_fields):
-            yield Guess(row.topic, row.kind, partial(_alternatives, row, topic, binding), row.outcomes)
-
-
-def _alternatives(row: "_Row", topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
-    return row.alternatives(finding, topic, binding)
+            yield Guess(row.topic, row.kind, partial(row.alternatives, topic, binding), row.outcomes)
 
 
 # --- Statuses that were not read ---
 
 
-def _semaphore(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _semaphore(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     counts = [column for column in binding.recognition.survey.candidates("permits") if column.names_at(topic.rows)]
     if not counts or counts[0].names_at(topic.rows) <= {"0", "1", "True", "False"}:
         return
@@ -65,7 +61,7 @@ def _semaphore(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
     yield unchecked(f"The key `{counts[0].source}` suggests a semaphore, which admits several holders.", suggestion)
 
 
-def _unclear_outcome(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _unclear_outcome(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """An acquire may have failed if its status is neither a known success nor a known failure."""
     if topic.events is None:
         return
@@ -82,7 +78,7 @@ def _unclear_outcome(_: TraceFinding, topic: Topic, binding: Binding) -> Alterna
 # --- Events that were not read ---
 
 
-def _unread_ending(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _unread_ending(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """An unread event may have ended the first hold or leadership before the second began."""
     check = topic.check
     if finding.kind == FindingKind.TWO_LEADERS_OF_A_TERM:
@@ -114,7 +110,7 @@ def _unread_ending(finding: TraceFinding, topic: Topic, binding: Binding) -> Alt
             yield unchecked(problem, ignores, f"If it does, log it with the node whose {_NOUNS[check]} ends.")
 
 
-def _refused_attempt(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _refused_attempt(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """A name such as `acquire_lock` may be only an attempt if a refusal follows it."""
     attempts = (
         [name for name, known in topic.events.names.items() if known.form is Form.COMMAND] if topic.events else []
@@ -129,7 +125,7 @@ def _refused_attempt(finding: TraceFinding, topic: Topic, binding: Binding) -> A
             yield unchecked(problem, suggestion, "If so, log `lock_acquired` when one succeeds.")
 
 
-def _release_by_outsider(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _release_by_outsider(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     nodes = binding.recognition.nodes.names
     releasers = {nodes.get(row) for row in topic.rows} - {nodes.get(row) for row in topic.beginnings}
     overlap = overlap_of(finding, topic, binding.of_all_records) if releasers else None
@@ -140,7 +136,7 @@ def _release_by_outsider(finding: TraceFinding, topic: Topic, binding: Binding) 
     yield unchecked(problem, None, "Log that release with the node of the holder.")
 
 
-def _expiry(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _expiry(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """The first holder may have lost its lock to a time limit, if it never releases it successfully."""
     survey = binding.recognition.survey
     ttls = [column for column in survey.candidates("ttl") if column.names_at(topic.beginnings)]
@@ -181,7 +177,7 @@ def _lease_of(ttl: Column, overlap: Overlap) -> str | None:
     return f"{min(numbers):g}{unit_of_key(ttl.key) or ('s' if min(numbers) < 500 else 'ms')}"
 
 
-def _unread_beginning(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _unread_beginning(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """A sentence, or a name outside the vocabulary, may begin a hold or a leadership that no event does."""
     recognition = binding.recognition
     begins = _BEGINS[topic.check]
@@ -197,7 +193,7 @@ def _unread_beginning(_: TraceFinding, topic: Topic, binding: Binding) -> Altern
         yield unchecked(problem, None, remedy)._replace(only_warns="most such names are routine, as `lock_stats` is")
 
 
-def _dropped_beginning(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _dropped_beginning(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """A second name, such as `lock_granted` beside `lock_acquired`, may be that of a hold which had to wait."""
     known = {name: binding.recognition.survey.name_of(name) for name in binding.recognition.unread_names}
     begins = _BEGINS[topic.check]
@@ -232,7 +228,7 @@ def _ending_unbegun(recognition: Recognition, topic: Topic, rows: Collection[int
     return nodes
 
 
-def _success_after_waiting(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _success_after_waiting(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """In `lock_acquired result=contended`, the status was taken for a failure, but may only say that it took time."""
     if topic.events is None or "success" in binding.options.fields:
         return
@@ -248,13 +244,13 @@ def _success_after_waiting(_: TraceFinding, topic: Topic, binding: Binding) -> A
 # --- Clocks ---
 
 
-def _guessed_clock(_: TraceFinding, topic: Topic, __: Binding) -> Alternatives:
+def _guessed_clock(topic: Topic, __: Binding, _: TraceFinding) -> Alternatives:
     for column in topic.sources.get("guessed lc", ()):
         suggestion = Suggestion(f"`{column.source}` is a Lamport clock", fields={"lc": column.source})
         yield unchecked(f"`{column.source}` may be a simulated time rather than a Lamport clock.", suggestion)
 
 
-def _unread_messages(_: TraceFinding, __: Topic, binding: Binding) -> Alternatives:
+def _unread_messages(__: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """Names such as `send_append_entries` may be sends and receives."""
     if words := unread_names.message_words(binding.recognition.unread_names):
         problem = f"The result is different if {listed(map(shortened, words), 4)} are read as messages."
@@ -262,7 +258,7 @@ def _unread_messages(_: TraceFinding, __: Topic, binding: Binding) -> Alternativ
         yield checked(problem, suggestion, "If they are none, give them the meaning `ignore`.")
 
 
-def _unread_clock_event(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def _unread_clock_event(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """An unread event may restart a clock, or may be a send that the counting has missed."""
     recognition = binding.recognition
     peers = topic.sources.get("peer", [])
@@ -292,7 +288,7 @@ class _Row(NamedTuple):
     topic: GuessTopic
     checks: Collection[str]
     outcomes: Collection[TraceOutcome]
-    alternatives: Callable[[TraceFinding, Topic, Binding], Alternatives]
+    alternatives: Callable[[Topic, Binding, TraceFinding], Alternatives]
     of_own_fields: bool = False
     kind: FindingKind = FindingKind.UNCLEAR_READING
 

@@ -43,7 +43,7 @@ class _Pairing(NamedTuple):
         return Suggestion(assumes, fields={"msg": sent, "recv_msg": received})
 
 
-def unread_id(finding: TraceFinding, _: Topic, binding: Binding) -> Alternatives:
+def unread_id(_: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """Yield the ways to pair the messages. Only one that gives each receive its send can excuse a violation."""
     is_accepted = finding.outcome is TraceOutcome.ACCEPTED
     depends_on_pairs = finding.counts.get(UNPAIRED_RECEIVES) and (is_accepted or finding.kind in _OF_PAIRING)

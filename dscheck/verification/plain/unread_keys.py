@@ -100,7 +100,7 @@ def _alone_and_together(columns: list[Column]) -> list[list[Column]]:
     return [[column] for column in columns[:_MAX_KEYS]] + ([columns] if len(columns) > 1 else [])
 
 
-def unnamed_lock(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def unnamed_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """Try each unread key that is equal within each hold as the name of the lock, or as its namespace."""
     recognition = binding.recognition
     if "lock" in binding.options.fields:
@@ -128,7 +128,7 @@ def unnamed_lock(finding: TraceFinding, topic: Topic, binding: Binding) -> Alter
         yield _acquitting(other, as_read, is_likely=_is_shared(some, acquires, recognition))
 
 
-def unclear_lock(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def unclear_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """The key that is read as the name of the lock may be none, and the value `-` may be a name."""
     if "lock" in binding.options.fields:
         return
@@ -171,7 +171,7 @@ def _listed(columns: list[Column]) -> str:
     return " with ".join(f"`{column.source}`" for column in columns)
 
 
-def unnamed_group(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def unnamed_group(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """Try each unread key of the leaders as the name of the leader, as the term, or as their group."""
     recognition = binding.recognition
     if "group" in binding.options.fields:
@@ -201,7 +201,7 @@ def unnamed_group(finding: TraceFinding, topic: Topic, binding: Binding) -> Alte
             yield _acquitting(other, as_read, is_likely=is_likely)
 
 
-def term_in_a_text(finding: TraceFinding, _: Topic, binding: Binding) -> Alternatives:
+def term_in_a_text(_: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """In `vote denied by b, its term=0`, the term is part of a sentence without a role, and may be another node's."""
     if "term" in binding.options.fields:
         return
@@ -239,7 +239,7 @@ def _agree(key: Column, topic: Topic, nodes: dict[int, str]) -> bool:
     return any(len(some) > 1 and not some.isdisjoint(re.findall(r"[\w-]+", value)) for value, some in writers.items())
 
 
-def leader_in_a_text(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def leader_in_a_text(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """If several nodes log an event such as `leader_elected`, a text may name the winner."""
     recognition = binding.recognition
     if topic.sources["leader"]:
@@ -251,7 +251,7 @@ def leader_in_a_text(_: TraceFinding, topic: Topic, binding: Binding) -> Alterna
             yield unchecked(problem, None, "Log the leader under a key of its own, such as `leader`.")
 
 
-def holder_at_replicas(_: TraceFinding, __: Topic, binding: Binding) -> Alternatives:
+def holder_at_replicas(__: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """Try a client alone as the holder, since each replica of a lock service may log the same hold."""
     parts = binding.recognition.nodes.columns
     clients = [column for column in parts[1:] if _words(column) & {"client", "owner", "holder", "requester"}]
@@ -262,7 +262,7 @@ def holder_at_replicas(_: TraceFinding, __: Topic, binding: Binding) -> Alternat
     yield _acquitting(alone, as_read)
 
 
-def ticks_against_lines(finding: TraceFinding, _: Topic, binding: Binding) -> Alternatives:
+def ticks_against_lines(_: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """Small integers that contradict the order of the lines may be Lamport clocks, and no times."""
     recognition = binding.recognition
     if recognition.time is None or not recognition.has_two_orders or binding.options.reading.order is not None:
@@ -275,7 +275,7 @@ def ticks_against_lines(finding: TraceFinding, _: Topic, binding: Binding) -> Al
         yield Alternative(Doubt(Cause.ORDER, problem, remedy), by_lines, by_lines, must_decide=True)
 
 
-def time_against_lines(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def time_against_lines(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """An unread key may be the time if it rises at each node, but not from line to line."""
     recognition = binding.recognition
     is_by_lines = recognition.is_ordered_by_lines or (recognition.time is None and finding.cause is Cause.ORDER)
@@ -303,7 +303,7 @@ def time_against_lines(finding: TraceFinding, topic: Topic, binding: Binding) ->
             yield checked(problem, as_time, f"If {in_order.assumes}, pass --order total.", must_decide=falls)
 
 
-def unread_clock(_: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """If only messages were compared, a key may be a clock by its name, or because it rises at each node and jumps."""
     if topic.events is None or topic.sources["lc"] or topic.sources["vc"]:
         return
@@ -363,7 +363,7 @@ def _rises_at_each_node(values: list[tuple[int, Any]], nodes: dict[int, str]) ->
     return all(own == sorted(own) for own in of_node.values())
 
 
-def several_runs(finding: TraceFinding, topic: Topic, binding: Binding) -> Alternatives:
+def several_runs(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """If a clock goes back, the file may hold several runs of a simulation."""
     if finding.kind == FindingKind.BACKWARDS:
         for key in _unread(binding.recognition, topic, topic.rows):

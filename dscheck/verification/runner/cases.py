@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
@@ -11,7 +10,6 @@ from dscheck.traces.account import Cause, Doubt, UnreadClock
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.causality.whole_seconds import coarse_reading, doubt_at
 from dscheck.traces.checks import CONFORMANCE, mutual_exclusion, single_leader
-from dscheck.traces.checks.evidence import unless_confused
 from dscheck.traces.checks.replayed_times import unless_check_is_replayed
 from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
 from dscheck.traces.events.arrays import np
@@ -23,8 +21,6 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative
 from dscheck.traces.lifetimes.crashes import has_claims_as_fields, may_depend_on_other_lines
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.verdict import TraceResult
-from dscheck.verification.runner.validation import misspelled_key_findings
 
 if TYPE_CHECKING:
     from dscheck.verification.runner.logged_fields import LoggedFields
@@ -129,16 +125,6 @@ def unless_test_is_cached(finding: TraceFinding, case: Case) -> TraceFinding:
     """Withhold a finding that rests on the times of a replay."""
     measures_durations = finding.check == CONFORMANCE and case.options.check_durations
     return unless_check_is_replayed(finding, case.trace, durations=measures_durations)
-
-
-def unless_values_are_confused(finding: TraceFinding, case: Case) -> TraceFinding:
-    """Make a finding on a history unknown if the recording confuses two values."""
-    return unless_confused(case.trace, finding, case.options, has_own_model=case.has_own_model)
-
-
-def with_misspelled_keys(result: TraceResult, case: Case) -> TraceResult:
-    """Add an unknown finding if a key of the header looks like a misspelled one."""
-    return replace(result, findings=(*result.findings, *misspelled_key_findings(case.trace, case.file)))
 
 
 def with_unread_clocks(acceptance: TraceFinding, case: Case) -> TraceFinding:

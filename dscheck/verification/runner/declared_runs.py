@@ -14,11 +14,11 @@ from dscheck.traces.causality.counted_messages import BY_COUNTING, with_counted_
 from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.checks import causality, mutual_exclusion, replicated_log, single_leader
 from dscheck.traces.checks.definition import words_of
-from dscheck.traces.checks.evidence import require_evidence
+from dscheck.traces.checks.evidence import INPUT, require_evidence
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, unknown
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import settle
+from dscheck.traces.guesses import GuessTopic, settle, settle_doubt
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.exclusion_review import ExclusionRun, reviewed_exclusion
 from dscheck.traces.lifetimes.origins import ORIGIN
@@ -35,9 +35,7 @@ from dscheck.verification.declared.review import (
     unless_clocks_are_unlinked,
     unless_one_file_node,
     unless_steps_are_declared,
-    unless_vectors_are_guessed,
     with_hint,
-    with_reading_doubts,
 )
 from dscheck.verification.declared.views import DeclaredRun
 from dscheck.verification.runner.cases import Case, Check
@@ -237,14 +235,25 @@ class Declarations:
 
     def unless_vectors_are_guessed(self, result: TraceResult) -> TraceResult:
         """Make the rejections unknown that rest on a guess at the owners of vector entries."""
-        if result.outcome is not TraceOutcome.REJECTED:
+        if result.outcome is not TraceOutcome.REJECTED or (guess := self._run.guess_at_vectors()) is None:
             return result
-        guess = self._run.guess_at_vectors()
-        return replace(result, findings=tuple(unless_vectors_are_guessed(one, guess) for one in result.findings))
+        findings = list(result.findings)
+        for at, finding in enumerate(findings):
+            if finding.outcome is TraceOutcome.REJECTED and finding.check != replicated_log.CHECK:
+                findings[at] = settle_doubt(finding, GuessTopic.CLOCK, FindingKind.ASSUMPTION, guess)
+        return replace(result, findings=tuple(findings))
 
     def unless_misread(self, result: TraceResult) -> TraceResult:
         """Make every finding unknown if there are doubts about the declarations."""
-        return replace(result, findings=with_reading_doubts(result.findings, self._doubts))
+        if not self._doubts:
+            return result
+        first = self._doubts[0]  # An event that was not read can also cause a rejection.
+        short = Doubt(first.cause, "The events were not read as declared.", "Resolve that first.", first.place)
+        reviewed = (
+            one if one.check == INPUT else settle_doubt(one, GuessTopic.EVENT, FindingKind.UNDECIDED, short)
+            for one in result.findings
+        )
+        return replace(result, findings=(unknown(INPUT, FindingKind.DECLARATIONS, *self._doubts), *reviewed))
 
 
 def _remarks(

@@ -11,6 +11,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Trace
 from dscheck.traces.events.suites import PossibleRun
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule, unknown
 from dscheck.traces.finding_kinds import FindingKind
@@ -111,8 +112,10 @@ def _skipped_if_idle(finding: TraceFinding, examined: Collection[str]) -> TraceF
     return finding
 
 
-def among_parallel_tests(result: TraceResult) -> TraceResult:
+def among_parallel_tests(result: TraceResult, trace: Trace) -> TraceResult:
     """Make the rejections of built-in checks and specs unknown. A rule has decided that for each of its claims."""
+    if not trace.edges.has_parallel_tests:
+        return result
     findings = list(result.findings)
     for at, finding in enumerate(findings):
         if finding.outcome is TraceOutcome.REJECTED and not is_of_rule(finding):

@@ -24,6 +24,7 @@ from dscheck.verification.runner.each_reading import decide_by_each_reading
 from dscheck.verification.runner.other_splits import DecidedSplit, decide_other_splits, with_compared_parts
 from dscheck.verification.runner.pass_context import PassContext, Run
 from dscheck.verification.runner.separate_runs import with_listed_logs_confirmed, with_related_logs_confirmed
+from dscheck.verification.runner.supervision import unread_result
 from dscheck.verification.runner.validation import require_valid_options
 from dscheck.version import version
 
@@ -110,5 +111,4 @@ def _unfinished_sources(
     names = [name_of(source) for source in context.inputs.sources]
     # Traces in memory may share a name, but the last source is unfinished in any case.
     unfinished = [name for name in names if name not in finished] or names[-1:]
-    findings = (context.supervisor.limits.finding(INPUT, cause),)
-    return [TraceResult(name, name, "not read", "a limit was reached", 0, 0, findings) for name in unfinished]
+    return [unread_result(name, context.supervisor.limits.finding(INPUT, cause)) for name in unfinished]

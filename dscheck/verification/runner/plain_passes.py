@@ -29,7 +29,7 @@ from dscheck.verification.plain.suggestions import Suggestion, with_remedy, with
 from dscheck.verification.plain.unread_ids import may_have_unread_id
 from dscheck.verification.plain.unread_names import likely_meanings
 from dscheck.verification.runner.mixed_logs import combined, has_native_fields
-from dscheck.verification.runner.supervision import unreadable
+from dscheck.verification.runner.supervision import refusal
 from dscheck.version import version
 
 Verify = Callable[[Sequence[str | Trace], VerifyOptions, Binding | None], TraceReport]  # under one mapping
@@ -213,18 +213,14 @@ def _report_on(binding: Binding, verify: Verify, ordinary: Callable[[], TraceRep
     try:
         recognition = binding.recognition
     except TraceError as error:  # The ordinary readers may know more about what is wrong.
-        is_unrecognized = (
-            not binding.options.fields and not ordinary().traces and not any(one.line for one in ordinary().errors)
-        )
-        return (
-            _refusal(unreadable(error))
-            if binding.options.fields or (is_unrecognized and error.place.line)
-            else ordinary()
-        )
+        if binding.options.fields:
+            return refusal(error)
+        is_unrecognized = not ordinary().traces and not any(one.line for one in ordinary().errors)
+        return refusal(error) if is_unrecognized and error.place.line else ordinary()
     try:
         _require_known_words(binding)
     except TraceError as error:
-        return _refusal(unreadable(error))
+        return refusal(error)
     has_own_fields = has_native_fields(recognition)
     if recognition.new_topics:
         plain = _without_node(binding) if recognition.without_node else _as_plain_trace(binding, verify)
@@ -238,17 +234,11 @@ def _as_plain_trace(binding: Binding, verify: Verify) -> TraceReport:
     """Verify some files by their recognized mapping. An unknown result may only need the meaning of further names."""
     report = verify(binding.files, binding.as_plain_trace(), binding)
     results = list(report.traces)
-    for at, result in enumerate(results):
-        step = (
-            _first_step(binding.recognition) if result.outcome is TraceOutcome.UNKNOWN and not result.command else None
-        )
-        if step and (suggestion := _workable(step, binding)):
-            results[at] = with_suggestion(result, suggestion, binding.files, binding.options)
+    undecided = [at for at, one in enumerate(results) if one.outcome is TraceOutcome.UNKNOWN and not one.command]
+    if undecided and (step := _first_step(binding.recognition)) and (suggestion := _workable(step, binding)):
+        for at in undecided:
+            results[at] = with_suggestion(results[at], suggestion, binding.files, binding.options)
     return replace(report, traces=tuple(results))
-
-
-def _refusal(error: Unreadable) -> TraceReport:
-    return TraceReport(version(), (), (error,))
 
 
 def _require_known_words(binding: Binding) -> None:
@@ -291,9 +281,9 @@ def _without_node(binding: Binding) -> TraceReport:
     place = recognition.survey.records[recognition.without_node[0]].place
     error = Unreadable(place.file, place.line, NO_KEY_OF_NODE, recognition.survey.listed_keys)
     if (key := recognition.likely_node_key()) is None:
-        return _refusal(replace(error, help=f"log it with every event, as `node`\n{error.help}"))
+        return refusal(replace(error, help=f"log it with every event, as `node`\n{error.help}"))
     suggestion = Suggestion(_as_node(key), fields={"node": key})
-    return _refusal(with_remedy(error, suggestion, binding.files, binding.options))
+    return refusal(with_remedy(error, suggestion, binding.files, binding.options))
 
 
 def _without_topics(binding: Binding, ordinary: TraceReport) -> TraceReport:
@@ -331,7 +321,7 @@ def _with_native_fields(binding: Binding, verify: Verify, ordinary: TraceReport)
     if recognition.nodes.columns or (key := recognition.likely_node_key()) is None:
         return ordinary
     suggestion = Suggestion(_as_node(key), fields={"node": key})
-    return _refusal(with_remedy(ordinary.errors[0], suggestion, binding.files, binding.options))
+    return refusal(with_remedy(ordinary.errors[0], suggestion, binding.files, binding.options))
 
 
 def _unless_id_is_unread(binding: Binding, verify: Verify, ordinary: TraceReport) -> TraceReport:
@@ -358,8 +348,9 @@ def _with_words_in_errors(ordinary: TraceReport, recognition: Recognition) -> Tr
         remedy = "name the key of the events with --field event=KEY"
     else:
         return ordinary
-    problem = NO_NAME_RECOGNIZED
-    return _refusal(Unreadable(ordinary.errors[0].file, 0, problem, f"{remedy}\n{recognition.survey.listed_keys}"))
+    return refusal(
+        Unreadable(ordinary.errors[0].file, 0, NO_NAME_RECOGNIZED, f"{remedy}\n{recognition.survey.listed_keys}")
+    )
 
 
 def _first_step(recognition: Recognition) -> Suggestion | None:

@@ -10,7 +10,6 @@ from dscheck.base.wording import hint
 from dscheck.traces.account import Cause, Subject
 from dscheck.traces.checks import causality, subjects_of
 from dscheck.traces.checks.definition import WrongQuestion
-from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -19,11 +18,9 @@ from dscheck.traces.logs.meaning.vocabulary import KEYS, Meaning, may_be_plain, 
 from dscheck.traces.logs.syntax.fields import FIELDS, KINDS
 from dscheck.traces.logs.syntax.files.sources import NamedText, open_source
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.verdict import TraceReport, TraceResult
-from dscheck.verification.runner.limits import VerificationLimits
+from dscheck.traces.verdict import TraceReport
 from dscheck.verification.runner.pass_context import allows_recognition
-from dscheck.verification.runner.supervision import unreadable
-from dscheck.version import version
+from dscheck.verification.runner.supervision import stopped_report
 
 if TYPE_CHECKING:
     from dscheck.verification.runner.plain_passes import Verify
@@ -62,14 +59,10 @@ def verify_with_recognition(sources: Sequence[str | Trace], options: VerifyOptio
         from dscheck.verification.runner.plain_passes import verify_plain_traces
 
         return verify_plain_traces(sources, options, verify, ordinary)
-    except TraceError as error:
-        return TraceReport(version(), (), (unreadable(error),))
-    except (LimitReached, MemoryError) as cause:
-        finding = VerificationLimits(options.timeout, options.max_memory).finding(INPUT, cause)
-        results = (TraceResult(file, file, "not read", "a limit was reached", 0, 0, (finding,)) for file in files)
-        return TraceReport(version(), tuple(results)) if ordinary is None else ordinary
-    except KeyboardInterrupt:
-        return replace(TraceReport(version(), ()) if ordinary is None else ordinary, interrupted=True)
+    except (TraceError, LimitReached, MemoryError, KeyboardInterrupt) as cause:
+        if ordinary is None or isinstance(cause, TraceError):
+            return stopped_report(cause, files, options)
+        return replace(ordinary, interrupted=isinstance(cause, KeyboardInterrupt))
 
 
 def has_recognized_events(file: str, options: VerifyOptions) -> bool:

@@ -28,7 +28,7 @@ from dscheck.traces.checks import (
     replicated_log,
     single_leader,
 )
-from dscheck.traces.checks.evidence import INPUT, require_evidence
+from dscheck.traces.checks.evidence import INPUT, require_evidence, unless_confused
 from dscheck.traces.checks.windows.gaps import unless_section_has_gap
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -38,6 +38,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.runner import cases, run_cases
 from dscheck.verification.runner.cases import Case, Check
+from dscheck.verification.runner.delimited_runs import among_parallel_tests
 from dscheck.verification.runner.false_order import unless_order_is_false
 from dscheck.verification.runner.run_cases import RunCase
 from dscheck.verification.runner.unexamined_options import (
@@ -45,6 +46,7 @@ from dscheck.verification.runner.unexamined_options import (
     unless_time_is_unexamined,
     unless_warned,
 )
+from dscheck.verification.runner.validation import with_misspelled_keys
 
 if TYPE_CHECKING:
     from dscheck.verification.runner.declared_runs import Declarations, DeclaredCase
@@ -139,7 +141,12 @@ OF_THE_CHECKS: Table[Case] = (
     # Missing lines may explain an overlap of two holders.
     Review("gaps", EVERY_CHECK, REJECTED, lambda found, case: unless_section_has_gap(found, case.trace)),
     # Two different Python values may have been recorded as one.
-    Review("confused values", HISTORIES, APPLIED, cases.unless_values_are_confused),
+    Review(
+        "confused values",
+        HISTORIES,
+        APPLIED,
+        lambda found, case: unless_confused(case.trace, found, case.options, has_own_model=case.has_own_model),
+    ),
     # The clocks may be under a key that the native format does not read. An acceptance gets a warning.
     Review("unread clocks", (causality.CHECK,), ACCEPTED, cases.with_unread_clocks),
     # Integer times without a unit are read as nanoseconds, which a duration among the options may contradict.
@@ -150,7 +157,7 @@ OF_THE_CHECKS: Table[Case] = (
         lambda result, case: replace(result, findings=require_evidence(case.trace, result.findings, result.asked)),
     ),
     # A key of the header may be a misspelled setting, which no check has then applied.
-    JointReview("misspelled keys", cases.with_misspelled_keys),
+    JointReview("misspelled keys", lambda result, case: with_misspelled_keys(result, case.trace, case.file)),
 )
 
 # With an `as`, the rule file and the lines that it does not match show more than the events do.
@@ -197,7 +204,7 @@ OF_A_RUN: Table[RunCase] = (
     # Some lines were not read as declared, which can cause either verdict.
     _with_declarations("misread declarations", lambda result, declared: declared.unless_misread(result)),
     # The lines of tests that ran at the same time may have been mixed.
-    JointReview("parallel tests", run_cases.unless_tests_are_parallel),
+    JointReview("parallel tests", lambda result, case: among_parallel_tests(result, case.trace)),
     # A correct program of another design is refused too. The outcome stays.
     JointReview("other designs", run_cases.with_other_designs),
 )

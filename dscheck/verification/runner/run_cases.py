@@ -8,7 +8,6 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import OTHER_DESIGN, TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
-from dscheck.verification.runner.delimited_runs import among_parallel_tests
 
 if TYPE_CHECKING:
     from dscheck.verification.runner.declared_runs import Declarations
@@ -43,13 +42,6 @@ def counterpart(finding: TraceFinding, other: TraceResult) -> TraceFinding:
     same = (one for one in other.findings if one.check == finding.check)
     skipped = TraceFinding(finding.check, TraceOutcome.NOT_ASKED, "")
     return max(same, key=lambda one: is_of_rule(one) == is_of_rule(finding), default=skipped)
-
-
-def unless_tests_are_parallel(result: TraceResult, case: RunCase) -> TraceResult:
-    """Make the rejections unknown that the lines of another test may have caused."""
-    if not case.trace.edges.has_parallel_tests:
-        return result
-    return among_parallel_tests(result)
 
 
 def with_other_designs(result: TraceResult, _: RunCase) -> TraceResult:

@@ -11,11 +11,10 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.traces.verdict import TraceReport
 from dscheck.verification.runner.limits import VerificationLimits
 from dscheck.verification.runner.pass_context import allows_recognition
-from dscheck.verification.runner.supervision import unreadable
-from dscheck.version import version
+from dscheck.verification.runner.supervision import stopped_report
 
 VerifyPlain = Callable[[Sequence[str | Trace], VerifyOptions], TraceReport]
 
@@ -29,7 +28,12 @@ def verify_with_sentences(sources: Sequence[str | Trace], options: VerifyOptions
     if not allows_recognition(options):
         return verify(sources, options)
     if options.words:
-        stated = _by_templates(sources, options, verify)
+        from dscheck.verification.sentences.stated import verify_sentences
+
+        try:
+            stated = verify_sentences(sources, options, verify)
+        except (TraceError, LimitReached, MemoryError, KeyboardInterrupt) as cause:
+            return stopped_report(cause, sources, options)
         return verify(sources, options) if stated is None else stated
     report = verify(sources, options)
     if not _decides_nothing(report):
@@ -43,22 +47,6 @@ def verify_with_sentences(sources: Sequence[str | Trace], options: VerifyOptions
         return report
     except KeyboardInterrupt:
         return replace(report, interrupted=True)
-
-
-def _by_templates(sources: Sequence[str | Trace], options: VerifyOptions, verify: VerifyPlain) -> TraceReport | None:
-    from dscheck.verification.sentences.stated import verify_sentences
-
-    try:
-        return verify_sentences(sources, options, verify)
-    except TraceError as error:
-        return TraceReport(version(), (), (unreadable(error),))
-    except (LimitReached, MemoryError) as cause:
-        finding = VerificationLimits(options.timeout, options.max_memory).finding(INPUT, cause)
-        files = (source for source in sources if isinstance(source, str))
-        results = (TraceResult(file, file, "not read", "a limit was reached", 0, 0, (finding,)) for file in files)
-        return TraceReport(version(), tuple(results))
-    except KeyboardInterrupt:
-        return TraceReport(version(), (), interrupted=True)
 
 
 def _decides_nothing(report: TraceReport) -> bool:

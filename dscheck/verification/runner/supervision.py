@@ -1,6 +1,6 @@
 """Turns whatever stops a check, such as a limit, Ctrl-C or an error, into an entry of the report."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
 from pathlib import Path
@@ -12,6 +12,7 @@ from dscheck.base.limits import LimitReached
 from dscheck.base.progress import Observer, Progress
 from dscheck.base.wording import similar_path
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.progress import progress_to
@@ -20,9 +21,10 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.logs.syntax.files.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.verdict import Unreadable
+from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.traces.wording.multiline_names import with_one_line_names
 from dscheck.verification.runner.limits import VerificationLimits
+from dscheck.version import version
 
 _REPEAT = "run the command again"
 
@@ -116,6 +118,26 @@ def unreadable(error: TraceError) -> Unreadable:
         if is_about_file and not help_text and not Path(place.file).exists():
             help_text = f"did you mean {near}?" if (near := similar_path(Path(place.file))) else ""
     return Unreadable(place.file, place.line, error.message, help_text, error.chosen)
+
+
+def refusal(error: TraceError | Unreadable) -> TraceReport:
+    """Return the report on an input that cannot be read."""
+    return TraceReport(version(), (), (unreadable(error) if isinstance(error, TraceError) else error,))
+
+
+def unread_result(name: str, finding: TraceFinding) -> TraceResult:
+    """Return the result of a source that a limit has kept from being read."""
+    return TraceResult(name, name, "not read", "a limit was reached", 0, 0, (finding,))
+
+
+def stopped_report(cause: BaseException, sources: Sequence[str | Trace], options: VerifyOptions) -> TraceReport:
+    """Return the report if an error in a file, a limit or Ctrl-C has come before any pass."""
+    if isinstance(cause, TraceError):
+        return refusal(cause)
+    if isinstance(cause, KeyboardInterrupt):
+        return TraceReport(version(), (), interrupted=True)
+    finding = VerificationLimits(options.timeout, options.max_memory).finding(INPUT, cause)
+    return TraceReport(version(), tuple(unread_result(file, finding) for file in sources if isinstance(file, str)))
 
 
 def _problem_of_value(error: Exception) -> tuple[str, str] | None:

@@ -4,6 +4,7 @@ Headers come from several readers, from mapping files and from programs. All of 
 """
 
 from collections.abc import Collection, Iterable, Iterator
+from dataclasses import replace
 from typing import Any
 
 from dscheck.base.wording import closest, hint
@@ -25,11 +26,12 @@ from dscheck.traces.events.header_fields import (
     expected,
 )
 from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
+from dscheck.traces.finding import TraceOutcome, unknown
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.catalogue import MODELS, object_named
 from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions, names_a_spec
+from dscheck.traces.verdict import TraceResult
 
 _CHOICES: dict[str, Collection[str]] = {
     "order": ORDERS,
@@ -125,18 +127,18 @@ def _suggestion(word: object, choices: Collection[str]) -> str:
     return hint(str(word).casefold(), choices, f"choose from {', '.join(choices)}")
 
 
-def misspelled_key_findings(trace: Trace, file: str) -> tuple[TraceFinding, ...]:
-    """Return an unknown finding if a key of the header may be a setting that was not applied."""
+def with_misspelled_keys(result: TraceResult, trace: Trace, file: str) -> TraceResult:
+    """Add an unknown finding if a key of the header may be a setting that was not applied."""
     lines = [
         f"`{key}` is not a header field: {correction}"
         for key, value in _unknown_keys(trace)
         if (correction := _correction(key, value, trace))
     ]
     if not lines:
-        return ()
+        return result
     remedy = "Correct the key, or give it a name that resembles no setting."
     doubt = Doubt(Cause.SETUP, "\n".join(lines[:_MAX_LISTED]), remedy, _header_place(trace, file))
-    return (unknown(INPUT, FindingKind.HEADER, doubt),)
+    return replace(result, findings=(*result.findings, unknown(INPUT, FindingKind.HEADER, doubt)))
 
 
 def _header_place(trace: Trace, file: str) -> Place:

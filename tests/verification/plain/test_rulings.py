@@ -316,14 +316,18 @@ GUESSES = {
         "rejected",
     ),
     "two workers on a host": (
+        "host=g worker=1 role=leader term=2; host=h worker=3 role=follower term=2; host=g worker=2 role=leader term=2",
+        "unknown -> rejected",
+    ),
+    "two ports, of which one has followed": (
         (
-            "host=g worker=1 role=leader term=2; host=g worker=2 role=follower term=2; "
-            "host=h worker=3 role=follower term=2; host=g worker=2 role=leader term=2"
+            "host=g port=1 role=leader term=2; host=g port=2 role=follower term=2; "
+            "host=h port=1 role=follower term=2; host=g port=2 role=leader term=2"
         ),
         "unknown -> rejected",
     ),
     "a leader with a pool of workers": (
-        "node=h worker=1 role=follower term=2; " + "; ".join(f"node=g worker={n} role=leader term=2" for n in "121"),
+        "host=h worker=1 role=follower term=2; " + "; ".join(f"host=g worker={n} role=leader term=2" for n in "121"),
         "accepted with a warning",
     ),
     "a leader that logs its peers": (

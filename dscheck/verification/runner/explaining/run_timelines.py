@@ -14,7 +14,6 @@ A run may also have a *history*, a file of the clients' operations. Of those, th
 operation of each outcome in each part, and then an even sample of the rest.
 """
 
-import re
 from array import array
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -37,6 +36,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by, run_log_lines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.evaluating.bounds import Column
+from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.verification.runner.explaining.excerpts.masking import masked
 from dscheck.verification.runner.rule_runs import rule_run_for
 
@@ -159,15 +159,10 @@ def _read_columns(path: str, templates: Sequence[Template]) -> _Columns:
                 break
         else:
             matched.append(_NO_EVENT)
-    names = sorted(lanes, key=lambda name: (name != RUNNER, _natural(name)))
+    names = [RUNNER, *natural_order(lanes.keys() - {RUNNER})]
     renumbered = np.array([names.index(name) for name in lanes])
     start = times[0] if times else 0.0
     return _Columns(start, names, np.array(times) - start, renumbered[np.array(lane)], np.array(matched))
-
-
-def _natural(name: str) -> list[str]:
-    """Return a key by which `n2` precedes `n10`."""
-    return [part.zfill(20) if part.isdecimal() else part for part in re.split(r"(\d+)", name)]
 
 
 def _ranked_lines(log: _Columns, cells: Numbers, core: Sequence[int], faults: Sequence[int]) -> Numbers:
