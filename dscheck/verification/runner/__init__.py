@@ -13,7 +13,7 @@ Read in this order:
     plain_traces            chooses the mapping of each file, with `plain_passes`
     one_pass                reads all sources once, and decides each run
     deciding                one run: its checks, its rules, and the tables of `reviews`
-    settling                the same run under each alternative to its guesses, with `bound_runs`
+    settling                the same run under each alternative to its guesses, with `node_guess` and `bound_runs`
     supervision             turns a limit, Ctrl-C or an error into an entry of the report
 
 `specs` and `rule_runs` connect a spec and a rule file. `explaining` adds diagrams, quotations and excerpts.

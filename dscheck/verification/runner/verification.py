@@ -16,7 +16,7 @@ four places, and in no other. `tests/verification/test_outcome_changes.py` enfor
 1. **The checks** take the events at their word. They include the rules, conformance with its retries, and what a check
    allows for by itself: logged crashes, gaps and unread lines. One that a limit or an error has stopped is unknown.
 2. **`settle`** repeats a check on each alternative to a guess, and makes the result unknown if the outcome differs.
-   `settling` and `bound_runs` give it the guesses about a run, and the tables of `reviews` those about one check.
+   `settling` gives it the guesses about a run, and the tables of `reviews` those about one check.
 3. **Combining** picks each finding from the reading that could decide it, if a log had to be read in several: for
    rules and for checks, by own fields and by event names, for a known system, without the times of a cached Go test, or
    part by part. It also adds the finding `input` for a doubt that concerns a whole run.
