@@ -133,8 +133,8 @@ def _finer_keys(
         usable = [column for column in usable if all(column.source in record.values for record in first)]
     dividing = [column for column in usable if _divides(column, nodes)]
     if len(events) == MAX_PLACES:  # A key may differ only in the records that were not read.
-        constant = (column for column in usable if column not in dividing and column.source != FILE)
-        dividing += [column for column in constant if not _follows_in_text(column, parts, binding.files)]
+        constant = [column for column in usable if column not in dividing and column.source != FILE]
+        dividing += _dividing_in_text(constant, parts, binding.files)
     for column in dividing[:_MAX_KEYS]:
         name = _name_of(column)
         may_move = name in ("host", "machine", "node") and not is_process_id  # as a pod does
@@ -179,19 +179,29 @@ def _divides(column: Column, nodes: Mapping[int, tuple[str, ...]]) -> bool:
     return len({(node, str(column.values[row])) for row, node in nodes.items()}) > len(set(nodes.values()))
 
 
-def _follows_in_text(column: Column, parts: Sequence[Column], files: Sequence[str]) -> bool:
-    """Return whether a search of the files shows that a key has one value at each node. That spares a reading."""
-    keys = [one.key for one in (*parts, column) if one.source != FILE]
-    patterns = [re.compile(re.escape(key.encode()) + _VALUE) for key in keys]
-    has_file = len(keys) <= len(parts)
-    rows: set[tuple[object, ...]] = set()
+def _dividing_in_text(columns: list[Column], parts: Sequence[Column], files: Sequence[str]) -> list[Column]:
+    """Omit the keys that have one value at each node. Searching the text for that is far quicker than a reading."""
+    of_node = [_pattern_of(part) for part in parts if part.source != FILE]
+    is_by_file = len(of_node) < len(parts)
+    seen: dict[str, set[tuple[object, ...]]] = {column.source: set() for column in columns}  # nodes with their values
     for file in files:
         for block in open_source(file).line_blocks("replace", limit_length=False):
-            values = [pattern.findall(block.data) for pattern in patterns]
-            if not values[-1] or len(set(map(len, values))) > 1:  # It is a table, or some lines lack a key.
-                return False
-            rows.update((file * has_file, *row) for row in set(zip(*values, strict=True)))
-    return len({row[:-1] for row in rows}) == len(rows)
+            if not seen:
+                return columns
+            nodes = [pattern.findall(block.data) for pattern in of_node]
+            for column in (one for one in columns if one.source in seen):
+                values = _pattern_of(column).findall(block.data)
+                if values and all(len(names) == len(values) for names in nodes):
+                    rows = set(zip(*nodes, values, strict=True))
+                    seen[column.source].update((file if is_by_file else "", *row) for row in rows)
+                else:  # It is a table, or some lines lack a key.
+                    del seen[column.source]
+    constant = {source for source, rows in seen.items() if len({row[:-1] for row in rows}) == len(rows)}
+    return [column for column in columns if column.source not in constant]
+
+
+def _pattern_of(column: Column) -> re.Pattern[bytes]:
+    return re.compile(re.escape(column.key.encode()) + _VALUE)
 
 
 def _parts_by_node(finer: Trace) -> Iterable[list[str]]:

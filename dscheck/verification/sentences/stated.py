@@ -312,7 +312,7 @@ class _Settling:
                     skipped.append((slot.values[0], Place(kind.example.file, kind.example.sentence.line)))
         if not skipped:
             return
-        words = {}
+        words: dict[str, str] = {}
         for word in self._reading.words:
             words |= {one.text: word.meaning.value for one in longer[word.text]}
             if not longer[word.text] or _takes_more(word, longer[word.text], self._reading.logs.sample):
