@@ -28,8 +28,12 @@ def packaged(recipe: Recipe) -> ctypes.CDLL | None:
 @lru_cache(maxsize=8)
 def library_key(recipe: Recipe, toolchain: str = "") -> str:
     """Return the prefix of a library's file name. `toolchain` is empty for a library in the package."""
-    inputs = repr((FORMAT, recipe.sources, recipe.headers, recipe.flags, toolchain))
-    return f"{recipe.name}-{blake2b(inputs.encode(), digest_size=16).hexdigest()}"
+    files = (*recipe.sources, *recipe.headers)
+    lengths = [(name, len(text)) for name, text in files]  # They delimit the texts, whose `repr` would be slow.
+    digest = blake2b(repr((FORMAT, lengths, recipe.flags, toolchain)).encode(), digest_size=16)
+    for _, text in files:
+        digest.update(text.encode())
+    return f"{recipe.name}-{digest.hexdigest()}"
 
 
 def file_stem(key: str, library: Path) -> str:

@@ -90,6 +90,33 @@ def test_a_comprehension_is_reused_only_while_its_value_is_the_same(source):
     agree(system_of(COMPREHENDING.format(COMPREHENSIONS[source])))
 
 
+# A slice is a `let` of its list. Each of these is evaluated for one list with several results.
+SLICES = {
+    "a parameter": ("k in 0..2", "out = log[k..]"),
+    "a variable": ("k in 0..2", "out = log[x..]"),
+    "a variable that the step has read": ("k in 0..2", "if x < 3:\n            out = log[x..]"),
+    "a slice of a slice": ("k in 0..2", "if x < 3:\n            out = log[x..][0..]"),
+    "more names than the key holds": ("a in {0}, b in {0}, c in {0}, k in 0..2", "out = log[k..]"),
+}
+SLICING = """protocol Slicing
+process P:
+    var log: list[0..1, 2] = [0, 1]
+    var out: list[0..1, 2] = []
+    var x: 0..2 = 0
+    action move when x < 2:
+        x += 1
+    action flip:
+        log = [log[1], log[0]]
+    action cut({}):
+        {}
+"""
+
+
+@pytest.mark.parametrize("source", SLICES)
+def test_a_slice_is_reused_only_while_its_value_is_the_same(source):
+    agree(system_of(SLICING.format(*SLICES[source])))
+
+
 @pytest.mark.parametrize(("source", "outlined"), [("a variable", Read), ("a loop's name", Collected)])
 def test_a_comprehension_in_or_around_a_definition_is_not_reused(source, outlined):
     system = system_of(COMPREHENDING.format(COMPREHENSIONS[source]))

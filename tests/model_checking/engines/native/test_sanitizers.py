@@ -46,7 +46,7 @@ TRACE_TESTS = (
 SELECTED = (
     "widened or cells or (all_reductions and central) or awkward or integers or interpreter_limit or lassos_do_not"
     " or (layout_grows and tiny) or symmetric_lasso or cycle_that_permutes"
-    " or stages_follow or arbitrary_states or (test_interpreter and a_comprehension)"
+    " or stages_follow or arbitrary_states or (test_interpreter and (a_comprehension or a_slice))"
     " or (test_real_time and (expectation or unit or zones or stores or without_bound))"
     " or (test_merged_zones and (threads or checkpoint or budget or seeds0))"
     " or ((test_lamport_ranks or test_permuted_times) and (threads or too_many or of_a_lock or like_the_definition))"
