@@ -1,7 +1,7 @@
 """Chooses between the time that a logger gives a line and a field such as `ts=` in its message.
 
 Rules take the logger's. The built-in checks take the field, in which programs record a finer or a simulated time,
-unless the log shows that it is no clock. If it may be a logical clock, `runner.two_times` compares both results.
+unless the log shows that it is no clock. If it may be a logical clock, that is a guess, and both readings are checked.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
