@@ -68,7 +68,7 @@ THREADED = (
 LARGE = (
     "(slow and not in_ci) or (test_combinations and slow) or (layout_grows and (neighbours or longest))"
     " or cache_grants or many_comparisons or (one_state_per_orbit and 3-60) or (cells_keep and 5-4)"
-    " or (guided_tables and pbft)"
+    " or (guided_tables and pbft) or seldom_recur[1]"
     " or (widened_during and compact) or (second_tier and (runs_of_one or complete_levels)) or (share_dead and pbft)"
 )
 
