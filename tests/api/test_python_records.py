@@ -144,10 +144,22 @@ def test_the_time_in_extra_is_the_time_of_the_event(key, number, order, times, o
 
 
 @pytest.mark.parametrize("key", ["ts", "timestamp", "t"])
-@pytest.mark.parametrize(("times", "outcome"), [((1, 2, 3, 7), "accepted"), ((1, 5, 3, 7), "rejected")])
-def test_ticks_in_extra_count_as_they_do_in_dicts(key, times, outcome):
-    records = [{**fields, key: time} for fields, time in zip(holds("a+ a- b+ b-"), times, strict=True)]
-    assert dscheck.verify(as_log(records)).outcome == dscheck.verify(records).outcome == outcome
+@pytest.mark.parametrize(
+    ("ticks", "if_strict", "as_times"),
+    [
+        ((1, 2, 3, 7), "accepted", "accepted"),
+        ((3, 7, 1, 2), "accepted", "accepted"),
+        ((1, 5, 3, 7), "unknown", "rejected"),
+    ],
+)
+def test_an_overlap_only_in_ticks_beside_real_times_is_a_warning(key, ticks, if_strict, as_times):
+    records = [{**fields, key: tick} for fields, tick in zip(holds("a+ a- b+ b-"), ticks, strict=True)]
+    dated = [{**fields, "time": f"2025-03-14T10:00:0{second}Z"} for second, fields in enumerate(records)]
+    for log in as_log(records), dated:
+        assert dscheck.verify(log).outcome == "accepted"
+        assert dscheck.verify(log, strict=True).outcome == if_strict
+        assert dscheck.verify(log, fields={"ts": key}).outcome == as_times
+        assert dscheck.verify(log, fields={"ts": "time"}, strict=True).outcome == "accepted"
 
 
 def test_a_time_on_only_some_events_is_no_clock():

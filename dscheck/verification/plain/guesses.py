@@ -303,6 +303,7 @@ _GUESSES = (
     _Row(GuessTopic.CLOCK, [CLOCKS], _ACCEPTED, unread_keys.unread_clock, of_own_fields=True),
     _Row(GuessTopic.ORDER, _HOLDERS, _APPLIED, unread_keys.ticks_against_lines),
     _Row(GuessTopic.TIME, _HOLDERS, _APPLIED, unread_keys.time_against_lines),
+    _Row(GuessTopic.TIME, _HOLDERS, _ACCEPTED, unread_keys.ticks_against_dates),
     _Row(GuessTopic.EVENT, [CLOCKS], VERDICTS, _unread_messages),
     _Row(GuessTopic.EVENT, [CLOCKS], _REJECTED, _unread_clock_event),
     _Row(GuessTopic.ID, [CLOCKS], _APPLIED, unread_ids.unread_id, kind=FindingKind.UNREAD_ID),

@@ -3,6 +3,7 @@
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from typing import Any
 
 from dscheck.traces.account import Cause, Doubt
@@ -301,6 +302,26 @@ def time_against_lines(topic: Topic, binding: Binding, finding: TraceFinding) ->
         elif falls or (has_dates and not binding.has_all_records):  # It may fall in a record outside the sample.
             as_time = Suggestion(f"`{key.source}` is the time", fields={"ts": key.source})
             yield checked(problem, as_time, f"If {in_order.assumes}, pass --order total.", must_decide=falls)
+
+
+def ticks_against_dates(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
+    """Small integers beside a logger's dates may be the time of a simulation, if they order the events differently."""
+    recognition = binding.recognition
+    dates = recognition.time
+    if dates is None or counts_ticks(dates) or finding.counts.get("terms") or "ts" in binding.options.fields:
+        return
+    clocks = [column for one in recognition.topics for column in one.sources.get("lc", ())]
+    for key in recognition.survey.candidates("ts"):
+        if key in clocks or not (counts_ticks(key) and key.covers(topic.rows)):
+            continue
+        ticks = [(row, key.values[row]) for row in topic.rows]
+        falls = any(later < earlier for (_, earlier), (_, later) in pairwise(ticks))
+        if falls and _rises_at_each_node(ticks, recognition.nodes.names):
+            problem = f"`{key.source}` was not read, but may be a simulated time."
+            as_time = Suggestion(f"`{key.source}` is the time", fields={"ts": key.source})
+            as_read = Suggestion("it is a logical clock", fields={"ts": dates.source})
+            remedy = f"{remedy_of(as_time)} {remedy_of(as_read)}"
+            yield checked(problem, as_time, remedy, only_warns="the Lamport timestamp of a request looks the same")
 
 
 def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:

@@ -47,8 +47,7 @@ _NATIVE_CLOCKS = frozenset({"lc", *_NATIVE_BY_NODE})
 _NATIVE_WORDS = frozenset({"action", "f", "kind", "role"})
 _LITERAL_KEYS = frozenset({"key", "value", "result"})  # In a history, NaN is a value like any other.
 _KEY_OF_PAIR = re.compile(r"([\w.]+)[\"']?\s*[=:]")
-_OWN_TIMES = ("time", "sim_time", "virtual_time")
-_TIMES_OR_CLOCKS = ("ts", "timestamp", "t")  # These may be Lamport clocks, which measure no duration.
+_OWN_TIMES = ("time", "sim_time", "virtual_time")  # `ts` and `timestamp` may be Lamport clocks.
 _STATED = 1000  # The weight of a word that the user has stated exceeds that of all other members together.
 _MAX_DEPTH = 50  # An object that is nested more deeply contains itself.
 
@@ -136,11 +135,11 @@ def with_one_clock(found: Sequence[Record], words: Mapping[str, str], *, needs_d
     """
     events = [one for one in found if _meanings_in(one, words) or "hold" in one or "role" in one]
     created = CREATED if any(CREATED in one for one in found) else "time"
-    keys = (key for key in (*_OWN_TIMES, *_TIMES_OR_CLOCKS) if key != created)
-    if (key := next((key for key in keys if all(type(one.get(key)) in (int, float) for one in events)), None)) is None:
+    own = (key for key in _OWN_TIMES if key != created and all(type(one.get(key)) in (int, float) for one in events))
+    if (key := next(own, None)) is None:
         return list(found)
     steps = [later[key] - earlier[key] for earlier, later in pairwise(events)]
-    if (needs_durations and key in _OWN_TIMES) or any(step < 0 for step in steps):
+    if needs_durations or any(step < 0 for step in steps):
         return [{name: value for name, value in one.items() if name != created} for one in found]
     if key == "time" and 0 in steps:
         return [{"sim_time" if name == key else name: value for name, value in one.items()} for one in found]
