@@ -24,7 +24,7 @@ from dscheck.traces.lifetimes.exclusion_review import ExclusionRun, reviewed_exc
 from dscheck.traces.lifetimes.origins import ORIGIN
 from dscheck.traces.lifetimes.presumed_crashes import unless_node_still_prints
 from dscheck.traces.lifetimes.silences import with_crashes
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.declared import slips
@@ -48,7 +48,7 @@ _OF_EXCLUSION = {mutual_exclusion.CHECK: mutual_exclusion.check, single_leader.C
 
 def declared_run(translated: Trace, options: VerifyOptions) -> DeclaredRun:
     """Return the views of a run whose events have the fields that `as` declares."""
-    return DeclaredRun(translated, mapping_of(options.reading).header(TraceHeader()).nodes)
+    return DeclaredRun(translated, shared_mapping_of(options.reading).header(TraceHeader()).nodes)
 
 
 class DeclaredCase:

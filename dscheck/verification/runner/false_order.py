@@ -22,7 +22,7 @@ from dscheck.traces.events.header_fields import is_loose
 from dscheck.traces.finding import OVERLAP_LINES, TraceFinding, TraceOutcome, advised, assuming
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
 from dscheck.traces.logs.syntax.service_logs.exact_order import declares_exact_order
 from dscheck.traces.options import VerifyOptions
@@ -60,7 +60,7 @@ def _is_stated_total(trace: Trace, options: VerifyOptions) -> bool:
     if not is_declared_total(trace):
         return False
     reading = options.reading
-    is_mapped = any(rule.name == "order" for rule in mapping_of(reading).header_rules)
+    is_mapped = any(rule.name == "order" for rule in shared_mapping_of(reading).header_rules)
     # A recognized mapping declares it only if no time contradicts it, and the report states that assumption.
     return reading.order == "total" or (is_mapped and not is_loose(trace.header))
 

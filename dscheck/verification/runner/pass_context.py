@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from dscheck.base.progress import Observer
 from dscheck.traces.events.event import Trace, TraceHeader
 from dscheck.traces.events.header_fields import is_loose
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
@@ -49,7 +49,7 @@ class PassContext:
         self.options = options
         self.rules = rules
         self.binding = binding
-        self.is_plain = binding is not None and is_loose(mapping_of(options.reading).header(TraceHeader()))
+        self.is_plain = binding is not None and is_loose(shared_mapping_of(options.reading).header(TraceHeader()))
         self.supervisor = Supervisor(options, observer)
         self.inputs = Inputs(sources, options, rules, self.supervisor)
         self.rereader = Rereader(self.inputs, self.supervisor.limits)

@@ -13,7 +13,7 @@ from dscheck.base.record import record
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import resolve_spec_path, with_specs
 from dscheck.traces.logs.meaning.detection.log_fields import aliases_in
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.readers.json_lines import read_records
 from dscheck.traces.logs.syntax.files.input_files import working_directory
 from dscheck.traces.logs.syntax.files.sources import CAPTURED_LOG, NamedText
@@ -109,7 +109,7 @@ def trace_sources(
 
 def _is_log(records: Sequence[Record], question: VerifyOptions) -> bool:
     """Return whether records need a reader of logs: for a mapping, for templates, or for a key such as `msg_id`."""
-    if mapping_of(question.reading).rules:
+    if shared_mapping_of(question.reading).rules:
         return True
     if question.rules is not None:
         return _DECLARATION.search(_text_of_rules(question)) is not None

@@ -20,7 +20,7 @@ from dscheck.traces.events.packed_events import packed
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.log_pattern import compiled
 from dscheck.traces.logs.meaning.mapping.mapped_headers import with_mapped_header
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_entry_rule, with_mapped_settings
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of, with_entry_rule, with_mapped_settings
 from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.logs.readers.delimited import delimiter_of, read_parts
 from dscheck.traces.logs.readers.exports.documents import BATCH
@@ -69,7 +69,7 @@ class Reader:
     def read(self, source: Source, options: ReadOptions, why: str) -> Iterable[Trace]:
         """Return the executions in a source. `why` is the reason for choosing the format."""
         if self.name in EXPORTS:  # Their messages form a service log or a text log.
-            module = "text_log" if options.pattern or mapping_of(options).pattern else "service_log"
+            module = "text_log" if options.pattern or shared_mapping_of(options).pattern else "service_log"
             return _reading_function(module)(source, options, why, self.name, exported_lines(self.name, options))
         read = _reading_function(self.module, self.suffix)
         return read(source, options, why, self.name, None) if self.name in LOG_FORMATS else read(source, options, why)
@@ -184,7 +184,7 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
     """Return the reader implied by a mapping file or a regular expression, if any."""
     from dscheck.traces.logs.readers import csv_table
 
-    mapping = mapping_of(options)
+    mapping = shared_mapping_of(options)
     if mapping.format is not None:
         return _BY_NAME[mapping.format], f"{mapping.format}, as {mapping.file} says"
     pattern = options.pattern or mapping.pattern
@@ -232,7 +232,7 @@ def _read_unsplit(source: Source, name: str | None, options: ReadOptions) -> tup
     is_export = reader.name == "export" and options.pattern is None
     may_be_stack = is_export or (name is None and reader.name == "log")
     may_have_systems = may_be_stack and options.needs.separates_systems
-    if may_have_systems and not mapping_of(options).describes_layout:
+    if may_have_systems and not shared_mapping_of(options).describes_layout:
         from dscheck.traces.logs.readers.stacks import has_containers, read_stack
 
         def read_part(part: Source, given: ReadOptions) -> Trace:
@@ -248,7 +248,7 @@ def _read_with(reader: Reader, why: str, source: Source, name: str | None, optio
     note = ""
     is_log = reader.name in EXPORTS or (name is None and reader.name == "log")
     has_own_head = not options.part.omitted_writers  # Otherwise `source.head` may show the lines of an omitted system.
-    has_stated_layout = mapping_of(options).describes_layout or options.pattern is not None
+    has_stated_layout = shared_mapping_of(options).describes_layout or options.pattern is not None
     if is_log and has_own_head and not has_stated_layout:
         options, note = _with_recognized_mapping(source, options, is_export=reader.name in EXPORTS)
         if options.part.system is not None:
@@ -257,7 +257,7 @@ def _read_with(reader: Reader, why: str, source: Source, name: str | None, optio
         options = with_entry_rule(options)
     if system := options.part.system:
         note = Assumption(AssumptionKind.READING, f"Recognized a log of {system}, and used --mapping {system}.")
-    mapping = mapping_of(options)
+    mapping = shared_mapping_of(options)
     options = with_mapped_settings(options)
     if mapping.names_a_spec:
         options = options.with_needs(unread=frozenset())

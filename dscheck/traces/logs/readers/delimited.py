@@ -10,7 +10,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.suites import LineNumbers, PossibleRun, Suite
 from dscheck.traces.logs.meaning.mapping.log_pattern import compiled
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.readers.log_splitting import Part, split_lines
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.json_text import object_or_none, starts_array_of_objects
@@ -92,7 +92,7 @@ class _ReadPart(NamedTuple):
 
 def delimiter_of(options: ReadOptions) -> str:
     """Return the delimiter of the options or their mapping file, or an empty string."""
-    return options.delimiter or mapping_of(options).delimiter or ""
+    return options.delimiter or shared_mapping_of(options).delimiter or ""
 
 
 def can_split(source: Source, form: str) -> bool:

@@ -49,7 +49,7 @@ from dscheck.traces.events.tagged_values import decode, has_tags, may_have_tags
 from dscheck.traces.logs.go_tests.saved_replays import with_restored_replays
 from dscheck.traces.logs.meaning.advice import RecordSample, mapping_advice
 from dscheck.traces.logs.meaning.detection.log_fields import is_from_logger, message_text
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_mapped_settings
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of, with_mapped_settings
 from dscheck.traces.logs.meaning.node_logs import with_declared_node_logs
 from dscheck.traces.logs.meaning.vocabulary import rank_of_key
 from dscheck.traces.logs.readers.line_order import in_order_of_time
@@ -138,7 +138,7 @@ def read_records(records: Iterable[Mapping[str, Any]], name: str, options: ReadO
     options = with_mapped_settings(options)
     read = read_parsed(enumerate(records, 1), name, options, "the records were passed as Python objects")
     traces = (with_converted_fields(replace(trace, format="records"), name) for trace in read)
-    return tuple(with_unused_settings(trace, options, mapping_of(options)) for trace in traces)
+    return tuple(with_unused_settings(trace, options, shared_mapping_of(options)) for trace in traces)
 
 
 def read_parsed(
@@ -181,7 +181,7 @@ class _NativeReader:
         self._file = file
         self._advises_mapping = advises_mapping
         self._options = options
-        self._sorts = mapping_of(options).sorts
+        self._sorts = shared_mapping_of(options).sorts
         self._why = why
         self._traces: list[Trace] = []
         self._sample = RecordSample()

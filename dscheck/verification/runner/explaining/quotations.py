@@ -16,7 +16,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, is_of_ru
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.logs.meaning.entries import LogEntry
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.readers.excerpts import entries_at
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.read_options import LOG_FORMATS
@@ -57,7 +57,7 @@ def with_quotations(report: TraceReport, files: Iterable[str], options: VerifyOp
     }
     if not entries:
         return report
-    mapped = mapping_of(options.reading).source_keys
+    mapped = shared_mapping_of(options.reading).source_keys
     traces = (
         replace(trace, findings=tuple(_quoted(trace, finding, entries, mapped) for finding in trace.findings))
         for trace in report.traces

@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import replace
+from functools import lru_cache
 from textwrap import dedent
 from typing import Any
 
@@ -69,15 +70,25 @@ def mapping_of(options: ReadOptions) -> FieldMapping:
     return replace(named, header_rules=header_rules, mentions=(*named.mentions, *own.mentions), file=file, **added)
 
 
+def shared_mapping_of(options: ReadOptions) -> FieldMapping:
+    """Like `mapping_of`, but cached. Do not apply it to records, since its lines remember what they have matched."""
+    return _shared_mapping(options.mapping, options.mapping_file, options.times, options.part.system)
+
+
+@lru_cache(maxsize=16)
+def _shared_mapping(text: str | None, file: str, times: TimeDefaults, system: str | None) -> FieldMapping:
+    return mapping_of(ReadOptions(mapping=text, mapping_file=file, times=times).with_part(system=system))
+
+
 def with_mapped_settings(options: ReadOptions) -> ReadOptions:
     """Fill in the options that their mapping file can also set, so that every reader sees them."""
-    mapping = mapping_of(options)
+    mapping = shared_mapping_of(options)
     return replace(options, times=options.times.over(mapping.times), unmatched=options.unmatched or mapping.unmatched)
 
 
 def with_entry_rule(options: ReadOptions) -> ReadOptions:
     """Make events of the lines with the key `entry`, unless a mapping says which lines are events."""
-    mapping = mapping_of(options)
+    mapping = shared_mapping_of(options)
     if ENTRY in mapping.names or not mapping.is_partial:
         return options
     lines = (*_dedented(options.mapping or ""), f"{ENTRY} = {ENTRY}")
