@@ -96,3 +96,58 @@ def test_a_rising_measure_is_no_clock(key, outcome, tmp_path):
     steps = [("a", "send", "m1", 50), ("b", "recv", "m1", 12), ("a", "send", "m2", 52), ("b", "recv", "m2", 14)]
     records = [dict(zip(("node", "kind", "msg_id", key), step, strict=True)) for step in steps]
     assert outcome_of(records, tmp_path) == outcome
+
+
+TURNS = [(node, {"event": name}) for node in "acba" for name in ("lock_acquired", "lock_released")]
+TERMS = [(node, {"event": "became_leader", "term": term}) for term, node in enumerate("acb")]
+REPORTS = [
+    (node, {"event": "leader_elected", "leader": one, "term": term}) for term, one in enumerate("ac") for node in "acb"
+]
+
+
+def messages(clocks):
+    steps = zip("aaccbbb", ("send", "send", "recv", "send", "recv", "send", "send"), clocks, strict=True)
+    return [(node, {"event": event, "lamport": clock}) for node, event, clock in steps]
+
+
+@pytest.mark.parametrize(
+    ("key", "other_key", "healthy", "faulty"),
+    [
+        ("event", "msg", TURNS, [*TURNS[:3], TURNS[4], TURNS[3], *TURNS[5:]]),
+        ("event", "msg", TERMS, [*TERMS[:2], ("b", TERMS[1][1])]),
+        ("event", "msg", REPORTS, [*REPORTS, ("b", {**REPORTS[0][1], "leader": "c"})]),
+        ("lamport", "clock", messages((1, 2, 3, 4, 5, 6, 7)), messages((3, 4, 5, 6, 1, 2, 3))),
+    ],
+    ids=["locks", "leaders", "reports", "clocks"],
+)
+def test_one_node_may_use_another_key(key, other_key, healthy, faulty, tmp_path):
+    def records(steps):
+        for node, fields in steps:
+            yield {"node": node, **{other_key if (node, one) == ("b", key) else one: fields[one] for one in fields}}
+
+    assert outcome_of(records(healthy), tmp_path) == "accepted"
+    assert outcome_of(records(faulty), tmp_path) == "rejected"
+
+
+def test_a_node_that_repeats_its_sends_under_another_key_has_sent_once(tmp_path):
+    steps = [("a", "event", "send", 1), ("a", "event", "send", 5), ("a", "msg", "send", 1)]
+    steps += [("b", "event", "recv", 2), ("b", "event", "recv", 6)]
+    records = [
+        {"node": node, key: name, **({"lamport": clock} if key == "event" else {})} for node, key, name, clock in steps
+    ]
+    assert outcome_of(records, tmp_path) == "accepted"
+
+
+@pytest.mark.parametrize("units", [{"ts_ms": 1000}, {"ts": 1, "timestamp": 1000}], ids=["a unit", "two keys"])
+@pytest.mark.parametrize(("start", "outcome"), [(8, "accepted"), (1, "unknown")])
+def test_each_file_may_have_its_own_keys_for_unix_times(units, start, outcome, tmp_path):
+    def written(name, keys, first):
+        steps = enumerate((node, event) for node in "12" for event in ("lock_acquired", "lock_released"))
+        lines = []
+        for at, (node, event) in steps:
+            times = {key: (1767261600.5 + first + 2 * at) * unit for key, unit in keys.items()}
+            lines.append(json.dumps({**times, "node": name + node, "event": event}))
+        (path := tmp_path / f"{name}.log").write_text("\n".join(lines) + "\n")
+        return path
+
+    assert dscheck.verify([written("a", units, 0), written("b", {"time": 1}, start)]).outcome == outcome

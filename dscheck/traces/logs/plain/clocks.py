@@ -36,6 +36,13 @@ def recognize_clocks(survey: Survey, messages: Events | None, nodes: dict[int, s
         if not (vectors or scalars):
             scalars = guessed = _ticks_at(survey, messages.rows())
             is_strong = bool(guessed)
+    elif messages is not None and has_messages:  # The other nodes may call their clock just `clock`.
+        clocked = [row for column in (*vectors, *scalars) for row in column.values]
+        others = [column for column in survey.candidates("clock") if survey.are_of_other_nodes(column.values, clocked)]
+        if vectors and "vc" not in survey.stated.fields:
+            vectors += filter(_holds_vectors, others)
+        if scalars and "lc" not in survey.stated.fields:
+            scalars += (one for one in others if _holds_counts(one) and _counts_steps([one], messages, nodes, survey))
     if not (is_strong or has_messages):
         return None
     rules = [*(rule for column in reversed(scalars) for rule in _rules_for_count(column)), *copied("vc", vectors)]

@@ -123,7 +123,7 @@ def _counting_names(survey: Survey) -> tuple[Events | None, bool]:
         reported = {row for leader in _leader_columns(survey, every) for row in leader.values}
         # `new_leader` says nothing in a record in which no key names that leader.
         unnamed = {row for row in every.rows() if row not in reported and names[column.values[row]].form is Form.REPORT}
-        named = Column(column.source, {row: one for row, one in column.values.items() if row not in unnamed})
+        named = column._replace(values={row: one for row, one in column.values.items() if row not in unnamed})
         known = {named.values[row]: names[named.values[row]] for row in Events(named, names).rows()}
         leading = {value: name for value, name in known.items() if name.meaning is Meaning.LEADER}
         strong = {
@@ -163,7 +163,16 @@ def _by_leader(field: str, column: Column, names: Iterable[str], leader: Column,
     events = "|".join(expression_of(column, name) for name in names)
     nobody = "|".join(sorted({"null", "None", *leader.placeholders}))
     pattern = f"/^(?:{events}){_BETWEEN}(?!(?i:{nobody})$)(.+)$/"
-    return [f'{field} = {column.source} + "{_BETWEEN}" + {leader.source}', f"  {pattern} -> {result}", "  * -> null"]
+    return _of_joined(field, column, [leader], f"{pattern} -> {result}")
+
+
+def _of_joined(field: str, names: Column, others: list[Column], translation: str) -> list[str]:
+    """Return the rules that translate the name of an event, followed by the values of some other columns."""
+    rest = "".join(f' + "{_BETWEEN}" + {column.source}' for column in others)
+    lines = []
+    for source in names.sources:
+        lines += [f"{field} = {source}{rest}", f"  {translation}", "  * -> null"]
+    return lines
 
 
 def rules_of_reports(survey: Survey, topic: Topic, nodes: list[Column]) -> list[str]:
@@ -181,5 +190,4 @@ def rules_of_reports(survey: Survey, topic: Topic, nodes: list[Column]) -> list[
     if topic.sources["term"] or writer is None:
         return _by_leader("node", column, events.names, leader, r"\1")
     names = "|".join(expression_of(column, value) for value in events.names)
-    source = f' + "{_BETWEEN}" + '.join(one.source for one in (column, leader, writer))
-    return [f"role = {source}", rf"  /^(?:{names}){_BETWEEN}(.+){_BETWEEN}(?!\1$)/ -> follower", "  * -> null"]
+    return _of_joined("role", column, [leader, writer], rf"/^(?:{names}){_BETWEEN}(.+){_BETWEEN}(?!\1$)/ -> follower")

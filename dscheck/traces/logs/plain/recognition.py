@@ -220,8 +220,8 @@ class Recognition:
         lines += [f"text = {key}" for key in sorted({one.message_key for one in of_events} - {""})]
         lines += self.nodes.rules
         if self.time is not None:
-            lines += [f"ts = {source}" for source in (self.time.source, *self.time.further_sources)]
-            if unit := unit_of_key(self.time.key):
+            lines += [f"ts = {source}" for source in self.time.sources]
+            if not self.time.further_sources and (unit := unit_of_key(self.time.key)):  # A Unix time shows its unit.
                 lines.append(f"time_unit = {unit}")
         if (
             self.names is not None

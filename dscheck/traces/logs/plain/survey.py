@@ -21,7 +21,7 @@ from dscheck.traces.logs.meaning.vocabulary import (
 from dscheck.traces.logs.plain.records import Record
 from dscheck.traces.logs.syntax.fields import PLACEHOLDERS, typed
 from dscheck.traces.logs.syntax.message_ids import is_float_id
-from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST, TEXT
 
 MAX_LISTED = 30
 # What means "no value" in each field. A lock may well be called `-1` or `NA`.
@@ -53,7 +53,7 @@ class Column(NamedTuple):
         source: its path in a mapping file.
         placeholders: what some records have logged in place of a value, such as `-1` for a term.
         has_pairs: the values are the words of messages, in which pairs may follow them.
-        further_sources: the paths of the same values in other files.
+        further_sources: the paths of the same values in the records of other nodes, as `msg` beside `event`.
     """
 
     source: str
@@ -61,6 +61,11 @@ class Column(NamedTuple):
     placeholders: frozenset[str] = frozenset()
     has_pairs: bool = False
     further_sources: tuple[str, ...] = ()
+
+    @property
+    def sources(self) -> tuple[str, ...]:
+        """All its paths."""
+        return self.source, *self.further_sources
 
     @property
     def key(self) -> str:
@@ -106,6 +111,16 @@ class Events(NamedTuple):
     def spellings(self, meaning: Meaning) -> list[str]:
         """Return the names with one meaning, as they are logged."""
         return [value for value, name in self.names.items() if name.meaning is meaning]
+
+    def joined_with(self, other: "Events") -> "Events":
+        """Return one column for these names and those under another key. A record with both keeps the known name."""
+        known = {row: other.column.values[row] for row in other.rows()}
+        column = self.column._replace(
+            values=dict(sorted((other.column.values | self.column.values | known).items())),
+            has_pairs=self.column.has_pairs or other.column.has_pairs,
+            further_sources=(*self.column.further_sources, other.column.source),
+        )
+        return Events(column, self.names | other.names)
 
 
 class Survey:
@@ -199,11 +214,31 @@ class Survey:
             known = {column.source for column in columns}
             others = (column for path, column in self.columns.items() if path not in known and self._words)
             columns += [column for column in others if any(map(self.is_stated_word, _strings(column)))]
-        of_strings = ((column, strings) for column in columns if (strings := _strings(column)))
-        return [
-            Events(column, {value: name for value in strings if (name := self.name_of(value))})
-            for column, strings in of_strings
-        ]
+        found: list[Events] = []
+        for column in filter(_strings, columns):
+            events = Events(column, {value: name for value in _strings(column) if (name := self.name_of(value))})
+            at = next((at for at, other in enumerate(found) if self._are_one_field(other, events)), None)
+            if at is None:
+                found.append(events)
+            else:
+                found[at] = found[at].joined_with(events)
+        return found
+
+    def _are_one_field(self, one: Events, other: Events) -> bool:
+        """Return whether some nodes log under one key what others log under another, as zap and structlog do.
+
+        A release is no evidence, since a server may log those of its clients.
+        """
+        names = {plain_name(value) for value, name in one.names.items() if name.meaning is not Meaning.RELEASE}
+        return not names.isdisjoint(map(plain_name, other.names)) and self.are_of_other_nodes(one.rows(), other.rows())
+
+    def are_of_other_nodes(self, rows: Collection[int], others: Collection[int]) -> bool:
+        """Return whether no node has records in both groups, by the best key that both have, or else by their files."""
+        envelopes = (self.columns[key] for key in (CONTAINER, HOST, FILE) if key in self.columns)
+        for column in (*self.candidates("node"), *envelopes):
+            if (names := column.names_at(rows)) and (other_names := column.names_at(others)):
+                return names.isdisjoint(other_names)
+        return False
 
     def events_of(self, *meanings: Meaning) -> list[Events]:
         """Return the columns that have names with these meanings, each with only those names.

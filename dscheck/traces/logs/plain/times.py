@@ -56,10 +56,14 @@ def has_dates(column: Column) -> bool:
 
 def _dates_of_each_file(survey: Survey, columns: list[Column], rows: list[int]) -> list[Column]:
     """Return one column for the dates of files that each have a key of their own, as two services may."""
-    dated = list(filter(has_dates, columns))
-    files = [file for column in dated for file in survey.columns[FILE].names_at(column.values)]
-    values = {row: value for column in dated for row, value in column.values.items()}
-    if len(dated) < 2 or len(set(files)) < len(files) or not values.keys() >= set(rows):
+    files = survey.columns[FILE]
+    dated: list[Column] = []
+    values: dict[int, Any] = {}
+    for column in filter(has_dates, columns):
+        if files.names_at(column.values).isdisjoint(files.names_at(values)):
+            dated.append(column)
+            values |= column.values
+    if len(dated) < 2 or not values.keys() >= set(rows):
         return []
     return [Column(dated[0].source, values, further_sources=tuple(column.source for column in dated[1:]))]
 

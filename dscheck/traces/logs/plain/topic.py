@@ -76,7 +76,7 @@ def translated(name: str, column: Column, results: Mapping[str, object]) -> list
         is_plain = not column.has_pairs and _PLAIN_PATTERN.fullmatch(value)
         pattern = value if is_plain else f"/^{expression_of(column, value)}$/"
         lines.append(f"  {pattern} -> {json.dumps(result) if not _is_word(result) else result}")
-    return [f"{name} = {column.source}", *lines, "  * -> null"] if lines else []
+    return [line for source in column.sources if lines for line in (f"{name} = {source}", *lines, "  * -> null")]
 
 
 def _is_word(result: object) -> bool:
@@ -100,9 +100,7 @@ def joined(columns: Iterable[Column]) -> str:
 
 def origin(what: str, columns: Iterable[Column]) -> list[str]:
     """Return a phrase such as "node from `pid`", or none if there is no column."""
-    names = " or ".join(
-        source_name(source) for column in columns for source in (column.source, *column.further_sources)
-    )
+    names = " or ".join(source_name(source) for column in columns for source in column.sources)
     return [f"{what} from {names}"] if names else []
 
 
