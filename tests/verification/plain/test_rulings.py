@@ -310,6 +310,10 @@ NATIVE_FIELDS = {
         "accepted with a warning",
     ),
 }
+POOL = (
+    "a:lock_acquired thread=1; a:lock_released thread=2; b:lock_acquired thread=1; b:lock_released thread=1; "
+    "a:lock_acquired thread=2; a:lock_released thread=1"
+)
 GUESSES = {
     "a pid on two hosts": (
         "pid=7 host=a event=became_leader term=1; pid=8 host=b event=resign; pid=7 host=c event=became_leader term=1",
@@ -333,6 +337,12 @@ GUESSES = {
     "a leader that logs its peers": (
         "host=g port=1 role=leader term=2; host=h port=1 role=follower term=2; host=g port=2 role=leader term=2",
         "accepted with a warning",
+    ),
+    "a pool of threads that release each other's locks": (f"{POOL}; b:lock_acquired thread=1", "accepted"),
+    "an overlap beside such a pool": (f"{POOL}; b:lock_acquired thread=1; a:lock_acquired thread=1", "rejected"),
+    "an overlap within such a pool": (
+        f"{POOL}; a:lock_acquired thread=1; a:lock_acquired thread=2",
+        "unknown -> rejected",
     ),
     "a message to oneself": (
         "node=a kind=send lc=1; node=a kind=recv lc=2; node=b kind=send lc=7",

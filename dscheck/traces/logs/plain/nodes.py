@@ -1,5 +1,6 @@
 """Recognizes the key that names the node of each record."""
 
+from collections import Counter
 from typing import NamedTuple
 
 from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name
@@ -92,18 +93,32 @@ def _with_host(node: Column, others: list[Column], rows: list[int]) -> list[Colu
 
 def _with_holders(parts: list[Column], others: list[Column], holds: Events) -> list[Column]:
     """Add the columns that tell apart several holders within a node, such as its threads."""
-    acquires, releases = holds.rows(Meaning.ACQUIRE), holds.rows(Meaning.RELEASE)
+    acquires = set(holds.rows(Meaning.ACQUIRE))
 
-    def holders(columns: list[Column], rows: list[int]) -> set[tuple[str, ...]]:
-        return {tuple(str(column.values.get(row)) for column in columns) for row in rows}
+    def holder(columns: list[Column], row: int) -> tuple[str, ...]:
+        return tuple(str(column.values.get(row)) for column in columns)
+
+    def holders(columns: list[Column]) -> int:
+        return len({holder(columns, row) for row in acquires})
 
     def strays(columns: list[Column]) -> int:
-        return len(holders(columns, releases) - holders(columns, acquires))
+        """Count the releases by a holder that has nothing to release. In a pool, it may acquire at other times."""
+        held: Counter[tuple[str, ...]] = Counter()
+        count = 0
+        for row in holds.rows():
+            name = holder(columns, row)
+            if row in acquires:
+                held[name] += 1
+            elif held[name]:
+                held[name] -= 1
+            else:
+                count += 1
+        return count
 
     for column in others:
         finer = [*parts, column]
         # A lock that one thread acquires and another releases belongs to their process.
-        if len(holders(finer, acquires)) > len(holders(parts, acquires)) and strays(finer) <= strays(parts):
+        if holders(finer) > holders(parts) and strays(finer) <= strays(parts):
             parts = finer
     return parts
 
