@@ -38,6 +38,7 @@ _FIRST_EVENTS = 20
 _MAX_KEYS = 4  # Each takes another reading.
 _VALUE = rb"""["']? ?[:=] ?("[^"]*"|'[^']*'|[^\s,}]*)"""  # what follows a key in JSON or in logfmt
 _OF_PROCESSES = word_set("node nid process proc server replica member vm rank worker pod instance broker pid identity")
+_OF_PEERS = word_set("server replica member broker")  # A new leader may log one line for each.
 _OF_PLACES = word_set("port addr address machine host")
 # The other keys may also name a peer, or a member of a pool whose process has one role.
 _ONLY_OF_WRITERS = word_set("node nid process proc pod instance pid identity hostname")
@@ -98,7 +99,7 @@ def alternatives(
             is_likely = any(len(set(names)) == 1 < len(names) for names in _parts_by_node(read(finer) or trace))
         else:
             # If each worker of a host says only once that it leads, that is no heartbeat.
-            is_of_host = normalized(node) in SHARED_KEYS and _name_of(column) in _OF_PROCESSES
+            is_of_host = normalized(node) in SHARED_KEYS and _name_of(column) in _OF_PROCESSES - _OF_PEERS
             has_repeats = len(column.names_at(column.values)) < len(column.values)
             is_likely = (is_of_host and not has_repeats) or resumes_a_term(trace)
         reason = "" if is_likely else "a leader that repeats its role may log a peer or a worker of its pool"

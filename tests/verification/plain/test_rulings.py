@@ -323,6 +323,17 @@ GUESSES = {
         "host=g worker=1 role=leader term=2; host=h worker=3 role=follower term=2; host=g worker=2 role=leader term=2",
         "unknown -> rejected",
     ),
+    "a leader that logs each member once": (
+        "host=h role=follower term=2 member=g; host=g role=leader term=2 member=h; host=g role=leader term=2 member=i",
+        "accepted with a warning",
+    ),
+    "two replicas on a host that stand for election": (
+        (
+            "host=h replica=1 role=follower term=2; host=g replica=2 role=leader term=2; "
+            "host=g replica=3 role=candidate term=2; host=g replica=3 role=leader term=2"
+        ),
+        "unknown -> rejected",
+    ),
     "two ports, of which one has followed": (
         (
             "host=g port=1 role=leader term=2; host=g port=2 role=follower term=2; "
