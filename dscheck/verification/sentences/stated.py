@@ -22,7 +22,7 @@ from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name
 from dscheck.traces.logs.plain.records import message_in
 from dscheck.traces.logs.plain.topic import CLOCKS
 from dscheck.traces.logs.sentences import names
-from dscheck.traces.logs.sentences.drafting import TOPICS, DraftedWord, Drafter, with_skipped_value
+from dscheck.traces.logs.sentences.drafting import TOPICS, Draft, DraftedWord, Drafter, with_skipped_value
 from dscheck.traces.logs.sentences.lines import Sample, Sampled, form_of, sample_of
 from dscheck.traces.logs.sentences.rewriting import MatchedLog, with_one_key_of_time
 from dscheck.traces.logs.sentences.slots import ordering_slots
@@ -241,10 +241,16 @@ class _Settling:
         )
 
     def _unread_lines(self, finding: TraceFinding) -> Iterator[Alternative[Mapping[str, str]]]:
-        """Yield the reading in which the lines that no template matches mean what the draft takes them for."""
+        """Yield the readings in which the lines that no template matches mean what the draft takes them for."""
+        yield from self._as_drafted(self._drafter.of_topic(finding.check), finding)
+        if finding.check == CLOCKS and finding.outcome is TraceOutcome.ACCEPTED:
+            for alternative in self._as_drafted(self._drafter.of_every_clock(), finding):
+                yield alternative._replace(only_warns="a line may repeat the timestamp of an earlier request")
+
+    def _as_drafted(self, draft: Draft, finding: TraceFinding) -> Iterator[Alternative[Mapping[str, str]]]:
         needs_ends = finding.outcome is TraceOutcome.REJECTED
         unread: dict[str, tuple[DraftedWord, Sampled]] = {}
-        for drafted in self._drafter.of_topic(finding.check).words:
+        for drafted in draft.words:
             members = (member for guess in drafted.guesses for member in guess.kind.members.values())
             member = next((one for one in members if self._word_for(one) is None), None)
             if member and not (needs_ends and drafted.meaning is Meaning.LOCAL):  # It can only add a violation.
@@ -306,7 +312,8 @@ class _Settling:
             found = ordering_slots(kind, of_clocks=finding.check == CLOCKS)
             is_stated = any(map(word.captures, ("lc", "vc") if finding.check == CLOCKS else ("ts",)))
             for name, slot in found.items():
-                is_skipped = not is_stated and slot.values[0] not in _values_in(word, kind.example)
+                values = zip(slot.values, kind.members.values(), strict=True)  # One may equal the node by chance.
+                is_skipped = not is_stated and any(value not in _values_in(word, member) for value, member in values)
                 if is_skipped and (text := with_skipped_value(word.text, kind, name, slot)):
                     longer[word.text].append(word_of(text, word.meaning))
                     skipped.append((slot.values[0], Place(kind.example.file, kind.example.sentence.line)))
@@ -322,7 +329,9 @@ class _Settling:
         problem = f"The templates skip {shortened(value)} in {place}, which may be the {noun} of the event."
         evidence = Doubt(Cause.AMBIGUOUS, problem, f"If it is not, write `{DISCARD}` in its place.", place)
         suggestion = Suggestion(f"it is the {noun}", words=words)
-        yield Alternative(evidence, words, suggestion, conflicts=(FindingKind.CLOCK_BEHIND_A_SEND,))
+        # Small integers that contradict the order of the lines reject nothing, but leave the reading unclear.
+        conflict = FindingKind.CLOCK_BEHIND_A_SEND if finding.check == CLOCKS else FindingKind.UNCLEAR_READING
+        yield Alternative(evidence, words, suggestion, conflicts=(conflict,))
 
 
 def _takes_more(word: Word, others: Sequence[Word], sample: Sample) -> bool:

@@ -35,6 +35,10 @@ def dated(*seconds):
     return [f"{line} at 10:00:0{second}" for line, second in zip(TURNS, seconds, strict=True)]
 
 
+def timed(layout, *times):
+    return [layout.format(line=line, time=time) for line, time in zip(TURNS, times, strict=True)]
+
+
 CASES = {
     "turns": (TURNS, LOCK, 0),
     "overlap": (OVERLAP, LOCK, 1),
@@ -84,6 +88,13 @@ CASES = {
     "a skipped time": (dated(1, 5, 3, 7, 8, 9), LOCK, 3),
     "a skipped time that agrees with the lines": (dated(1, 2, 3, 7, 8, 9), LOCK, 0),
     "a discarded time": (dated(1, 5, 3, 7, 8, 9), LOCK.replace("s=", "s at {_}="), 0),
+    "a skipped tick": (timed("{line} at {time}", 1, 5, 3, 7, 8, 9), LOCK, 3),
+    "a skipped tick that agrees with the lines": (timed("{line} at {time}", 1, 2, 3, 7, 8, 9), LOCK, 0),
+    "skipped seconds": (timed("[{time}.25] {line}", 1, 5, 3, 7, 8, 9), LOCK, 3),
+    "a skipped duration": (timed("{line}, wait time {time}", 4, 9, 2, 7, 1, 3), f"{LOCK} --strict", 0),
+    "an unread clock that goes back": ([*PING_PONG, "P1 writes, clock 2"], CLOCKS, 0),
+    "an unread clock that goes back, strictly": ([*PING_PONG, "P1 writes, clock 2"], f"{CLOCKS} --strict", 3),
+    "an unread clock that stays, strictly": ([*PING_PONG, "P1 is done, clock 4"], f"{CLOCKS} --strict", 0),
     "an unread local step": ([*PING_PONG, "P1 does a local step, clock 2"], CLOCKS, 3),
     "unread local steps that advance": (LOCAL_STEPS, CLOCKS, 0),
     "a skipped clock": ([*PING_PONG, "P2 sent it, clock 9", "P1 heard it, clock 2"], HEARD, 3),
@@ -188,6 +199,7 @@ def test_exit_code(tmp_path, lines, options, code):
         "an unread leader",
         "a skipped id",
         "a skipped time",
+        "skipped seconds",
         "a skipped clock",
         "an unread local step",
     ],

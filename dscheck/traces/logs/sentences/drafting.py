@@ -127,6 +127,10 @@ class Drafter:
         """Return whatever seems to be an event of a topic."""
         return self._draft(self._guesses(topic, allows_weak=False))
 
+    def of_every_clock(self) -> Draft:
+        """Like `of_topic` for clocks, but also take a kind for a local event if its clock goes back."""
+        return self._draft(self._of_messages(allows_weak=False, keeps_falling=True))
+
     def _guesses(self, topic: str, *, allows_weak: bool) -> list[Guessed]:
         if topic == CLOCKS:
             return self._of_messages(allows_weak=allows_weak)
@@ -208,7 +212,7 @@ class Drafter:
 
     # --- Clocks ---
 
-    def _of_messages(self, *, allows_weak: bool) -> list[Guessed]:
+    def _of_messages(self, *, allows_weak: bool, keeps_falling: bool = False) -> list[Guessed]:
         kinds = sorted(self.kinds, key=lambda kind: -kind.lines)[:_MAX_KINDS]
         finders: Mapping[str, Callable[[Kind], Slot | None]] = {
             "vc": slots.vector_slot,
@@ -221,7 +225,7 @@ class Drafter:
             every = [step for some in steps.values() for step in some]
             # Unlike a position or a real time, a logical clock mostly adds 1 to one of its entries.
             if 4 * sum(1 in step.values() and min(step.values()) > 0 for step in every) > len(every):
-                return _with_pairing(_with_directions(found, steps, clock), clock)
+                return _with_pairing(_with_directions(found, steps, clock, keeps_falling=keeps_falling), clock)
         return []
 
     # --- Templates ---
@@ -335,7 +339,7 @@ def _steps(guesses: Sequence[Guessed], clock: str) -> dict[Kind, list[dict[objec
 
 
 def _with_directions(
-    guesses: Sequence[Guessed], steps: Mapping[Kind, Sequence[Mapping[object, int]]], clock: str
+    guesses: Sequence[Guessed], steps: Mapping[Kind, Sequence[Mapping[object, int]]], clock: str, *, keeps_falling: bool
 ) -> list[Guessed]:
     """Without verbs, receives are where the clock jumps, and sends name a peer. Omit what does not tick."""
     meanings = {one.meaning for one in guesses}
@@ -344,13 +348,18 @@ def _with_directions(
         own = steps[guess.kind]
         jumps = sum(sum(step.values()) > 1 for step in own)
         ticks = sum(1 in step.values() for step in own)
+        falls = any(change < 0 for step in own for change in step.values())
         if guess.meaning is not Meaning.LOCAL:
             directed.append(guess)
         elif Meaning.RECV not in meanings and 3 * jumps > len(own) > 1:
             directed.append(guess._replace(meaning=Meaning.RECV))
         elif Meaning.SEND not in meanings and (peer := slots.peer_slot(guess.kind, "to", [guess.captures[clock]])):
             directed.append(guess._replace(meaning=Meaning.SEND, captures=guess.captures | {"to": peer}))
-        elif 2 * ticks > len(own) or any(token.text in _SURELY_LOCAL for token in guess.words):
+        elif (
+            2 * ticks > len(own)
+            or (falls and keeps_falling)
+            or any(token.text in _SURELY_LOCAL for token in guess.words)
+        ):
             directed.append(guess)
     return sorted(directed, key=lambda one: (list(Meaning).index(one.meaning), -len(one.captures)))
 
@@ -397,7 +406,7 @@ def _template_for(guess: Guessed, others: Sequence[Kind]) -> Template | None:
 def with_skipped_value(text: str, kind: Kind, name: str, slot: Slot) -> str | None:
     """Extend a template of a kind by a capture, as `{node} enters` to `{node} enters...at {ts}`. None if none fits."""
     guess = Guessed(kind, Meaning.IGNORE, (), {name: slot})
-    for part in (next(kind.templates((), guess.captures)), f"{{{name}}}"):
+    for part in (next(kind.templates((), guess.captures)), f"{{{name}}}", f"[{{{name}}}]"):
         for longer in (f"{text}{SKIP}{part}", f"{part}{SKIP}{text}", f"{text} {part}", f"{part} {text}"):
             if not problem_of(longer) and _fits(template_of("", longer, 0), guess):
                 return longer

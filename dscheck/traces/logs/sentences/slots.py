@@ -17,6 +17,8 @@ _NAME = lazy_pattern(r"(?!\d{7}|[IWEF]\d{4}\Z|\d+\.\d+\Z|.*\.(?:go|py|java|rs|cc
 _NUMBERED_NAME = lazy_pattern(r"([A-Za-z]+)[-_]?\w*")
 _NOT_OF_NODES = (word.QUANTITY, word.CLOCK, word.TIME, word.TERM, word.LOCK, word.GROUP, word.POOL)
 _OF_PEERS = frozenset({"to", "from", "for", "of", "with"})
+_BEFORE_A_TIME = frozenset({"at", "t", "time", "tick"})
+_DECIMAL = lazy_pattern(r"\d+(?:\.\d+)?")
 _MAX_COUNT = 10**9  # A larger number is a Unix time.
 _CLEAR_NODE = 3  # the score of a slot that is labelled as a node
 
@@ -102,6 +104,18 @@ def time_slot(kind: Kind) -> Slot | None:
     return next((slot for slot in reversed(kind.slots) if slot.token and all(map(resembles_time, slot.values))), None)
 
 
+def _elapsed_slot(kind: Kind) -> Slot | None:
+    """Return the hole with a time since the start, as in `at 7`, `tick 7` or `[1.25] P1 enters`."""
+    if any(map(is_time_key, kind.example.sentence.fields)):
+        return None
+    for slot in kind.slots:
+        is_labelled = not _BEFORE_A_TIME.isdisjoint(slot.label[-1:])
+        is_heading = slot is kind.slots[0] and not slot.label and "." in slot.values[0]
+        if slot.token and (is_labelled or is_heading) and all(map(_DECIMAL.fullmatch, slot.values)):
+            return slot
+    return None
+
+
 def vector(slot: Slot) -> list[dict[object, int]] | None:
     """Return the vectors of a slot, if it holds some."""
     vectors: list[dict[object, int]] = []
@@ -145,7 +159,7 @@ def ordering_slots(kind: Kind, *, of_clocks: bool) -> dict[str, Slot]:
     """Return the holes with a logical clock, or else with a time, unless a usual key has that value."""
     keys = kind.example.sentence.fields
     if not of_clocks:
-        found = {"ts": time_slot(kind)}
+        found = {"ts": time_slot(kind) or _elapsed_slot(kind)}
     elif any(rank_of_key(key, field) is not None for key in keys for field in ("lc", "vc", "clock")):
         return {}
     else:
