@@ -18,6 +18,7 @@ from dscheck.cli.trace_options import READING_OPTIONS, STATING_OPTIONS, reading_
 from dscheck.host.files import path_relative_to
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
+from dscheck.traces.causality.numbering_styles import with_native_numbers
 from dscheck.traces.causality.vector_clocks import with_vector_clocks
 from dscheck.traces.checks import mutual_exclusion, single_leader
 from dscheck.traces.checks.histories import guesses_types, may_start_with_data
@@ -106,7 +107,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             # The converted trace may be verified with --durations.
             reading = _with_recognized_mapping(files, stated).with_needs(separates_systems=True, needs_last_lines=True)
             parts, apart = _read_with_true_times(files, given["source_format"], reading)
-            read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
+            read = [_moved(with_native_numbers(with_repeat_doubts(run.trace)), run.file, folder) for run in parts]
             _refuse_stacks(read)
             options = VerifyOptions(format=given["source_format"], reading=reading_from(given))
             if any(Fact.BY_COUNTER in trace.edges.facts for trace in read):

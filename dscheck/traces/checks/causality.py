@@ -50,6 +50,7 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.log_starts import IF_COMPLETE, is_complete
 from dscheck.traces.causality.messages import Matching, SendOf
+from dscheck.traces.causality.numbering_styles import may_share_a_counter
 from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
@@ -87,6 +88,7 @@ _DOUBTS = (
 )  # the kinds of fault whose reason is a `Doubt`
 _OWN_IDS = "Give each send its own id."
 _IF_CLOCKS_REPEAT = "If a clock need not tick on every line, pass --mapping with a file that has `header.loose = true`."
+_IF_SEQ_DIFFERS = "Pass --gaps, or write `seq = null` in a mapping file."
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # Finding the culprit takes one check per suspect, and cannot change the verdict.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *VERSION_FIELDS)
@@ -250,8 +252,7 @@ def _as_doubtful(trace: Trace, fault: Fault) -> Fault | None:
     may_begin_later = trace.is_guessed and not is_complete(trace)
     if is_gap_at_start and may_begin_later:
         clause = "unless the log begins later or `seq` counts something else"
-        remedy = f"Pass --gaps, or write `seq = null` in a mapping file. {IF_COMPLETE}"
-        return _doubtful(fault, FindingKind.GAP, Cause.INCOMPLETE, clause, remedy)
+        return _doubtful(fault, FindingKind.GAP, Cause.INCOMPLETE, clause, f"{_IF_SEQ_DIFFERS} {IF_COMPLETE}")
     return None
 
 
@@ -532,9 +533,13 @@ def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
         "the header does not declare `gaps`"
     )
     core = (witness(event, f"event {event.seq}"),)
-    return Fault(
+    fault = Fault(
         FindingKind.GAP, reason, core if previous is None else (*core, witness(previous, f"event {previous.seq}"))
     )
+    if not may_share_a_counter(trace):
+        return fault
+    clause = "unless one counter numbers the lines of all nodes"
+    return _doubtful(fault, FindingKind.GAP, Cause.INCOMPLETE, clause, _IF_SEQ_DIFFERS)
 
 
 def _order_fault(

@@ -18,6 +18,7 @@ from dscheck.traces.account import Cause
 from dscheck.traces.causality.broadcasts import with_one_clock_per_broadcast
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.late_sends import with_timely_sends
+from dscheck.traces.causality.numbering_styles import with_native_numbers
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
 from dscheck.traces.checks import (
     CHECKS,
@@ -306,6 +307,7 @@ class Decider:
     def _prepared(self, trace: Trace, file: str) -> _Prepared:
         options = self._options
         spec = self._spec_of(trace, file)
+        trace = with_native_numbers(trace)
         if replicated_log.CHECK in options.checks:
             trace = replace(trace, header=header_with_field(trace.header, REPLICATED_LOG, True))
         if is_loose(trace.header):

@@ -1,0 +1,68 @@
+"""`seq` may count from 0, or count the events of all nodes. Only a number that is missing in every style is a gap."""
+
+import json
+
+import pytest
+
+import dscheck
+from dscheck.cli.commands import run
+
+TURNS = [("a", True), ("a", False), ("b", True), ("b", False), ("a", True), ("a", False)]
+NUMBERS = {
+    "each node from 1": ([1, 2, 1, 2, 3, 4], "accepted"),
+    "each node from 0": ([0, 1, 0, 1, 2, 3], "accepted"),
+    "each node from 0, with a loss": ([0, 1, 0, 1, 3, 4], "rejected"),
+    "all nodes from 1": ([1, 2, 3, 4, 5, 6], "accepted"),
+    "all nodes from 0": ([0, 1, 2, 3, 4, 5], "accepted"),
+    "all nodes, begun earlier": ([71, 72, 73, 74, 75, 76], "accepted"),
+    "all nodes, with holes": ([1, 2, 4, 5, 8, 9], "unknown"),
+    "each node, with a loss": ([1, 2, 1, 2, 4, 5], "rejected"),
+    "each node, with a repetition": ([1, 2, 1, 2, 2, 3], "rejected"),
+}
+
+
+def records_with(numbers, turns=TURNS):
+    return [
+        {"ts": f"2026-03-01T10:00:0{at}Z", "node": node, "seq": number, "lock": "jobs", "hold": holds}
+        for at, (number, (node, holds)) in enumerate(zip(numbers, turns, strict=True))
+    ]
+
+
+def written(records, path):
+    if path.suffix == ".jsonl":
+        lines = map(json.dumps, records)
+    else:
+        lines = (" ".join(f"{key}={json.dumps(value)}" for key, value in one.items()) for one in records)
+    path.write_text("\n".join(lines) + "\n")
+    return path
+
+
+@pytest.mark.parametrize(("numbers", "outcome"), NUMBERS.values(), ids=NUMBERS)
+def test_a_log_may_count_in_any_style(numbers, outcome, tmp_path):
+    assert dscheck.verify(written(records_with(numbers), tmp_path / "run.log")).outcome == outcome
+
+
+@pytest.mark.parametrize("numbers", [[1, 2, 3, 4, 5, 6], [1, 2, 4, 5, 8, 9]])
+def test_a_header_states_that_each_node_counts_for_itself(numbers, tmp_path):
+    records = [{**one, "ts": one["seq"]} for one in records_with(numbers)]
+    assert dscheck.verify(written(records, tmp_path / "bare.jsonl")).outcome != "rejected"
+    assert (
+        dscheck.verify(written([{"format": "dscheck-trace/1"}, *records], tmp_path / "run.jsonl")).outcome == "rejected"
+    )
+
+
+@pytest.mark.parametrize("numbers", [[5, 6], [1, 3]])
+def test_a_single_node_shares_no_counter(numbers, tmp_path):
+    assert dscheck.verify(written(records_with(numbers, TURNS[:2]), tmp_path / "run.jsonl")).outcome == "rejected"
+
+
+def test_a_shared_counter_hides_no_overlap(tmp_path):
+    turns = [("a", True), ("b", True), ("a", False), ("b", False)]
+    report = dscheck.verify(written(records_with([0, 1, 2, 3], turns), tmp_path / "run.log"))
+    assert [one.check for one in report.traces[0].findings if one.outcome == "rejected"] == ["mutual-exclusion"]
+
+
+def test_a_converted_log_keeps_its_verdict(tmp_path):
+    log, converted = written(records_with(range(6)), tmp_path / "run.log"), tmp_path / "run.jsonl"
+    assert run(["convert", str(log), "-o", str(converted)]) == 0
+    assert dscheck.verify(converted).outcome == "accepted"
