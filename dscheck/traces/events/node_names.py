@@ -3,8 +3,17 @@
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable
+from enum import Enum, auto
 
 NUMBERED = re.compile(r"(\D*)(\d+)(\D*)")  # splits `db-2.local` into `db-`, `2` and `.local`
+
+
+class NameScope(Enum):
+    """Where the name of a node is unique. Each host has a thread 1, so two files of one run may both use that name."""
+
+    RUN = auto()
+    HOST = auto()
+    UNCLEAR = auto()
 
 
 def nodes_by_number(nodes: Iterable[str]) -> dict[str, str]:

@@ -8,6 +8,7 @@ from dscheck.traces.checks import CONFORMANCE, replicated_log, selects_conforman
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.suites import Suite
 from dscheck.traces.logs.go_tests.cache import noticed_cache
@@ -127,24 +128,24 @@ class Inputs:
         """Return whether a name is that of a file, as opposed to a trace that the caller has in memory."""
         return file not in self._in_memory
 
-    def remember(self, trace: Trace, file: str, *, position: int, has_local_names: bool) -> None:
+    def remember(self, trace: Trace, file: str, *, position: int, scope: NameScope) -> None:
         """Keep what is needed to compare a run with the others.
 
         Args:
             position: the index of its result.
-            has_local_names: see `RunOutline`.
+            scope: where the names of its nodes are unique.
         """
         has_all_files = len(trace.files or (file,)) >= self._file_count
         if self.reading.merge is None and not has_all_files:
-            self._remember_separate_run(self.with_file_doubts(trace), file, position, has_local_names=has_local_names)
+            self._remember_separate_run(self.with_file_doubts(trace), file, position, scope)
         if self.is_read_here(file) and trace.execution_of:
             self.parts.add(trace.name)
             if trace.edges.suite is not None:
                 self.suites[trace.execution_of] = trace.edges.suite
 
-    def _remember_separate_run(self, trace: Trace, file: str, position: int, *, has_local_names: bool) -> None:
+    def _remember_separate_run(self, trace: Trace, file: str, position: int, scope: NameScope) -> None:
         words = words_of(trace, self._options)
-        outline = outline_of(with_promoted_variables(trace, words), words, has_local_names=has_local_names)
+        outline = outline_of(with_promoted_variables(trace, words), words, scope)
         files = trace.files or (file,)
         is_named = self._in_memory.isdisjoint((file, *files))
         log = file if is_named or trace.execution_of else position  # Traces in memory may share a name.

@@ -12,6 +12,7 @@ from dscheck.base.progress import Observer
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.logs.runs import Part
 from dscheck.traces.logs.runs.grouping import name_of
 from dscheck.traces.options import VerifyOptions
@@ -97,8 +98,8 @@ def _decide_run(context: PassContext, run: Part, *, position: int) -> TraceResul
     inputs = context.inputs
     trace = context.rereader.for_spec(run.trace, inputs.sources, inputs.reading)
     result = decide_by_each_reading(Run(context, trace, run.file, inputs.sources, inputs.reading))
-    has_local_names = context.binding is not None and context.is_plain and context.binding.recognition.has_local_names
-    inputs.remember(trace, run.file, position=position, has_local_names=has_local_names)
+    scope = context.binding.recognition.name_scope if context.binding and context.is_plain else NameScope.RUN
+    inputs.remember(trace, run.file, position=position, scope=scope)
     is_whole_file = inputs.is_read_here(run.file) and not trace.execution_of
     return with_delimiter_advice(result, run.file) if is_whole_file else result
 

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import compress, product
+from itertools import chain, compress, product
 from math import prod
 
 from dscheck.base.record import record
@@ -19,6 +19,7 @@ from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import is_loose
 from dscheck.traces.events.history import OPERATION_KINDS, operation_names
+from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.events.packed_events import PackedEvents, column_of, kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.exclusion.sections import acquires_and_releases
@@ -33,6 +34,7 @@ from dscheck.traces.logs.syntax.times.time_bases import MINUTE, may_be_a_zone_ap
 from dscheck.traces.logs.syntax.times.timestamps import DAY, LOCAL, NO_YEAR, SECONDS, may_include_leap_day
 from dscheck.traces.verdict import TraceResult
 from dscheck.traces.wording.event_descriptions import listed_values
+from dscheck.verification.runner.reviews import EXCLUSION
 from dscheck.verification.runner.run_cases import counterpart
 
 _REMEDY = "Pass --merge if they are one run, or --separate if they are not."
@@ -56,7 +58,7 @@ class RunOutline:
         period: the nanoseconds after which its timestamps repeat; 0 if they never do.
         is_dated: its timestamps are dates or Unix times, and not counted from the start of the run.
         is_whole: it is a plain trace of several nodes, as a test or a simulation writes one for each run.
-        has_local_names: another file of the same run may use the names of its nodes, as each host has a thread 1.
+        scope: where the names of its nodes are unique.
     """
 
     nodes: frozenset[str]
@@ -68,7 +70,7 @@ class RunOutline:
     is_dated: bool
     has_header: bool
     is_whole: bool = False
-    has_local_names: bool = False
+    scope: NameScope = NameScope.RUN
 
 
 @record
@@ -144,6 +146,12 @@ def revised_results(
         if not any(alone.keys() <= earlier for earlier in tested):
             together = _why_too_costly(alone.values(), outlines) or verify_together(group)
             revised.update(_unless_conflicting(alone, outlines, _names(group, results), together))
+    for members in _linked_groups([outline for _, outline in accepted], _may_be_namesakes):
+        group = [accepted[member][0] for member in members]
+        together = verify_together(group)
+        reason = f"{_names(group, results)} were written at the same time, and may be one run on several hosts."
+        for run in chain.from_iterable(group):
+            revised[run.position] = _warned(revised[run.position], together, reason)
     return list(revised.values())
 
 
@@ -245,6 +253,16 @@ def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *
     return finding if settled is alone else settled
 
 
+def _warned(result: TraceResult, together: TraceResult | str, reason: str) -> TraceResult:
+    """Warn of each acceptance of locks or leaders that does not stand in the joined run."""
+    reading = None if isinstance(together, str) else together
+    exemption = "the runs of parallel tests also overlap, and reuse their names"
+    joined = Alternative(Doubt(Cause.GROUPING, reason, _REMEDY), reading, must_decide=True, only_warns=exemption)
+    guess = Guess(GuessTopic.RUN, FindingKind.MAY_BE_ONE_RUN, lambda one: [joined] if one.check in EXCLUSION else [])
+    findings = (settle(one, [guess], partial(counterpart, one)).finding for one in result.findings)
+    return replace(result, findings=tuple(findings))
+
+
 def _describe(together: TraceResult | str) -> str:
     if isinstance(together, str):
         return f"cannot be checked: {together}."
@@ -255,7 +273,7 @@ def _describe(together: TraceResult | str) -> str:
     return f"are {together.outcome}{detail}."
 
 
-def outline_of(trace: Trace, words: Mapping[str, str], *, has_local_names: bool = False) -> RunOutline | None:
+def outline_of(trace: Trace, words: Mapping[str, str], scope: NameScope = NameScope.RUN) -> RunOutline | None:
     """Return the outline of a trace, or None if no other file can continue it. Jepsen writes whole histories."""
     if trace.format.startswith("jepsen"):
         return None
@@ -298,7 +316,7 @@ def outline_of(trace: Trace, words: Mapping[str, str], *, has_local_names: bool 
         is_dated=bool(scales - {"", SECONDS}),
         has_header=trace.has_header,
         is_whole=is_loose(trace.header) and len(nodes_in(events)) > 1,
-        has_local_names=has_local_names,
+        scope=scope,
     )
 
 
@@ -337,6 +355,13 @@ def _may_be_one_run(one: RunOutline, other: RunOutline) -> bool:
     return bool(_unless_separated(one, other, frozenset({("anything", None)})))
 
 
+def _may_be_namesakes(one: RunOutline, other: RunOutline) -> bool:
+    """Return whether two traces were set apart only by names that each host may have, such as `Process-1`."""
+    are_apart = one.is_whole and other.is_whole and not one.nodes.isdisjoint(other.nodes)
+    shares_a_subject = not one.subjects.isdisjoint(other.subjects)
+    return are_apart and one.scope is NameScope.UNCLEAR and shares_a_subject and _are_concurrent(one, other)
+
+
 def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
     """Return what two traces share, unless they cannot be one run."""
     shared = one.subjects & other.subjects
@@ -354,7 +379,8 @@ def _unless_separated(one: RunOutline, other: RunOutline, shared: frozenset[_Sub
     has_same_node = not one.nodes.isdisjoint(other.nodes)
     if one.has_header and other.has_header and has_same_node:
         return frozenset()  # each header begins an execution of that node
-    if one.is_whole and other.is_whole and has_same_node and not (one.has_local_names and _are_concurrent(one, other)):
+    may_be_two_hosts = one.scope is NameScope.HOST and _are_concurrent(one, other)
+    if one.is_whole and other.is_whole and has_same_node and not may_be_two_hosts:
         return frozenset()
     if one.times is None or other.times is None or one.scale != other.scale:
         return shared

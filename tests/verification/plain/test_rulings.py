@@ -499,6 +499,10 @@ def test_what_contradicts_the_sample_counts_however_late_it_comes(late, outcome,
         ((2, 3), "thread={thread} run_id={name}", "accepted"),
         ((2, 3), "node={thread}", "accepted"),
         ((2, 3), "process={thread} host={name}", "unknown"),
+        ((2, 3), "process={thread}", "warned"),
+        ((5, 6), "process={thread}", "accepted"),
+        ((2, 3), "client={thread} lock={name}", "accepted"),
+        ((2, 3), "rank={thread} run_id={name}", "accepted"),
     ],
 )
 def test_files_of_namesakes_are_one_run_only_if_their_times_overlap_on_two_hosts(second, keys, outcome, tmp_path):
@@ -515,7 +519,8 @@ def test_files_of_namesakes_are_one_run_only_if_their_times_overlap_on_two_hosts
     start, end = second or (0, 0)
     times = [f"{start}.1", f"{start}.2", f"{start}.3", f"{end}.1", f"{end}.2"]
     paths = [holds("g.log", ["0.1", "0.2", "1.1", "4.1", "4.2"]), holds("h.log", times)]
-    assert verify(paths, parse_options(paths)).outcome == outcome
+    plain, strict = (verify(paths, parse_options([*paths, *flags])).outcome for flags in ([], ["--strict"]))
+    assert (plain if plain == strict else "warned") == outcome
 
 
 @pytest.mark.parametrize(("start", "outcome"), [(1, "unknown"), (8, "accepted")])

@@ -9,6 +9,7 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.traces.events.event import CRASH
+from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, NODE_KEYS
 from dscheck.traces.logs.meaning.vocabulary import Meaning, name_of, rank_of_key, unit_of_key, word_set, words_in
 from dscheck.traces.logs.plain.clocks import recognize_clocks
@@ -25,6 +26,7 @@ from dscheck.traces.logs.syntax.writer_labels import normalized
 
 RUN_WORDS = word_set("run trial scenario episode test experiment")
 _WITHIN_A_HOST = word_set("thread tid goroutine task worker pid")
+_OFTEN_WITHIN_A_HOST = word_set("process proc client rank session")
 _MAX_UNREAD_NAMES = 3
 _SHORT_NAME = lazy_pattern(r"[\w.-]{1,30}")
 
@@ -160,17 +162,16 @@ class Recognition:
         return len(columns) == 1 and not is_known and len(set(self.nodes.names.values())) > 1
 
     @cached_property
-    def has_local_names(self) -> bool:
-        """Whether namesakes in two files may be different nodes of one run.
-
-        They may if they are threads or on different hosts, unless a key such as `run_id` has a value for each file.
-        """
+    def name_scope(self) -> NameScope:
+        """Where the names of the nodes are unique. A key such as `run_id` with a value for each file settles that."""
         files = self.survey.columns[FILE]
         of_files = [column for column in self.survey.logged if column.follows(files)]
         if any(RUN_WORDS.intersection(words_in(column.key)) for column in of_files):
-            return False
-        has_hosts = any(normalized(column.key) in HOST_KEYS for column in of_files)
-        return has_hosts or any(_WITHIN_A_HOST.intersection(words_in(column.key)) for column in self.nodes.columns)
+            return NameScope.RUN
+        words = {word for column in self.nodes.columns for word in words_in(column.key)}
+        if words & _WITHIN_A_HOST or any(normalized(column.key) in HOST_KEYS for column in of_files):
+            return NameScope.HOST
+        return NameScope.UNCLEAR if words & _OFTEN_WITHIN_A_HOST else NameScope.RUN
 
     def likely_node_key(self) -> str | None:
         """Return the unread key that most resembles a node: all events have it, and it has few values."""
