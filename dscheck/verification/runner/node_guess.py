@@ -14,7 +14,6 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, TypeAlias
 
-from dscheck.language.rules.terms import terms_of
 from dscheck.traces.account import Cause
 from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.events.event import Fact, Trace
@@ -78,6 +77,7 @@ class NodeGuess:
     def _reads_node(self, finding: TraceFinding) -> bool:
         if self._rules is None or not is_of_rule(finding):
             return False
+        from dscheck.language.rules.terms import terms_of
         from dscheck.traces.rules.evaluating.claim_terms import reads_node
 
         return any(reads_node(terms_of(claim)) for claim in self._rules.rules.rules[finding.check])

@@ -1,10 +1,11 @@
 """What the steps of one pass over the sources share."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from dscheck.base.progress import Observer
+from dscheck.base.record import record
 from dscheck.traces.events.event import Trace, TraceHeader
 from dscheck.traces.events.header_fields import is_loose
 from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
@@ -56,7 +57,7 @@ class PassContext:
         self.decider = Decider(options, rules, self.inputs.files, self.supervisor)
 
 
-@dataclass
+@record
 class Run:
     """The files of a run, which can be read and decided under other options.
 
