@@ -147,10 +147,10 @@ def revised_results(
             together = _why_too_costly(alone.values(), outlines) or verify_together(group)
             revised.update(_unless_conflicting(alone, outlines, _names(group, results), together))
     for members in _linked_groups([outline for _, outline in accepted], _may_be_namesakes):
-        group = [accepted[member][0] for member in members]
-        together = verify_together(group)
-        reason = f"{_names(group, results)} were written at the same time, and may be one run on several hosts."
-        for run in chain.from_iterable(group):
+        namesakes = [accepted[member][0] for member in members]
+        together = verify_together(namesakes)
+        reason = f"{_names(namesakes, results)} were written at the same time, and may be one run on several hosts."
+        for run in chain.from_iterable(namesakes):
             revised[run.position] = _warned(revised[run.position], together, reason)
     return list(revised.values())
 
