@@ -123,5 +123,6 @@ HISTORY_LATE_FACTOR = 10  # With ordinary messages it seldom wins, so it waits s
 HISTORY_FIRST_SECONDS = 1.0  # CPU seconds of its first attempt, in which it starts and a small proof ends.
 HISTORY_SHARE = 0.5  # Its further CPU seconds for each real one. The check then takes at most twice as long as it.
 HISTORY_SECONDS = 60.0  # CPU seconds, after which it gives up.
+HISTORY_SHORTENING_SECONDS = 1.0  # CPU seconds in which it looks for a shorter counterexample.
 HISTORY_BYTES = 2**30
 HISTORY_WALK_DEPTH = 100  # Steps of each random run that looks for the rules and branches that run.

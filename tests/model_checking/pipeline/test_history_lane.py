@@ -105,6 +105,25 @@ def test_proof_that_leaves_a_property_or_is_interrupted_completes_no_search(end)
 
 
 @pytest.mark.second_tier
+def test_the_solver_shortens_its_counterexample():
+    system = system_of(VOTES.replace("const N = 3", "const N = 5"))
+    shortest = explore_system(system, reduce="none").violations["agreement"]
+    assert result_of_proof(system).violations["agreement"].length == shortest.length
+
+
+@pytest.mark.second_tier
+def test_the_search_for_a_shorter_counterexample_has_a_time_limit(children):
+    system = system_of(HARD.replace("22", "10").replace("13", "6").replace("ROUNDS = 4", "ROUNDS = 2"))
+    process = worker.ProofProcess(problem_of(system), (), worker.Budget(math.inf, 1.0, math.inf, 2**40))
+    process.start()
+    try:
+        assert process.has_ended.wait(120)
+    finally:
+        process.stop()
+    assert ("agreement" in process.result.violations, process.obstacle, len(children)) == (True, "", 1)
+
+
+@pytest.mark.second_tier
 def test_counterexample_and_vacuity_are_reported(tmp_path):
     split = checked(tmp_path, "split", reduce="histories")
     assert (split.met, [run.property for run in split.counterexamples]) == (False, ["agreement"])

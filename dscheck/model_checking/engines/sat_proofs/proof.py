@@ -4,7 +4,8 @@
 2. How many steps can each process take? `summaries` finds that, up to `MAX_STEPS`.
 3. At the end of the histories, can an invariant be false, a formula or a step fail, or a process that has reached
    `MAX_STEPS` take a further step?
-4. If not, the invariants hold and nothing fails. `evidence` then looks for witnesses and for vacuity.
+4. If so, can that happen with fewer steps? Otherwise the invariants hold and nothing fails, and `evidence` looks for
+   witnesses and for vacuity.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -54,9 +55,10 @@ class Proved:
 
 @record
 class Refuted:
-    """Counterexamples that the reference semantics has produced."""
+    """Counterexamples that the reference semantics has produced. Unless `is_final`, shorter ones may follow."""
 
     violations: Mapping[str, Violation]
+    is_final: bool = False
 
 
 def prove(problem: Problem, awaited: Collection[str], walks: Walks = lambda *_: ()) -> Iterator[Proved | Refuted]:
@@ -91,7 +93,7 @@ def prove(problem: Problem, awaited: Collection[str], walks: Walks = lambda *_: 
         solution = solutions.find(is_violated)
         if solution is None:
             raise Refused(f"a process can take over {MAX_STEPS} steps that have an effect")
-    yield _refutation(solutions, solution, conditions, awaited)
+    yield from _refutations(solutions, solution, conditions, awaited)
 
 
 def _failing_start(real: System) -> Refuted:
@@ -100,7 +102,7 @@ def _failing_start(real: System) -> Refuted:
         results.violated(failed.failure.property, "failure", Schedule(None), failed)
     if not results.violations:
         raise Refused(_NOT_REPLAYED)
-    return Refuted(results.violations)
+    return Refuted(results.violations, is_final=True)
 
 
 def _require_unpruned_start(problem: Problem, steps: Sequence[Step]) -> None:
@@ -127,9 +129,9 @@ def _conditions_of_violations(formula: Formula) -> dict[str | None, Bit]:
     return conditions
 
 
-def _refutation(
+def _refutations(
     solutions: Solutions, solution: Solution, conditions: Mapping[str | None, Bit], awaited: Collection[str]
-) -> Refuted:
+) -> Iterator[Refuted]:
     formula = solutions.formula
     violations = _violations_in(formula, solution, conditions[None])
     decisive = [bit for name, bit in conditions.items() if name in awaited]
@@ -137,10 +139,19 @@ def _refutation(
         decisive.append(conditions[None])
     goal = formula.circuit.any(decisive)
     if goal not in solution.true and (other := solutions.find(goal)):
+        solution = other
         violations |= _violations_in(formula, other, conditions[None])
     if not violations:
         raise Refused(_NOT_REPLAYED)
-    return Refuted(violations)
+    yield Refuted(violations)
+    if goal not in solution.true:
+        goal = formula.circuit.any(conditions.values())
+    for shorter in solutions.shorter_than(solution, goal):
+        found = _violations_in(formula, shorter, conditions[None]).items()
+        better = {name: one for name, one in found if name not in violations or one.length < violations[name].length}
+        violations = violations | better
+        yield Refuted(violations)
+    yield Refuted(violations, is_final=True)
 
 
 def _violations_in(formula: Formula, solution: Solution, fails: Bit) -> dict[str, Violation]:

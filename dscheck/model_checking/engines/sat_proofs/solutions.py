@@ -4,8 +4,9 @@ A solution without such an order has *unfounded* facts, which justify each other
 query is repeated.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from collections.abc import Set as AbstractSet
+from contextlib import suppress
 from functools import cache
 
 from dscheck.base.diagnostics import Refused
@@ -65,6 +66,15 @@ class Solutions:
                 break
             self._exclude(unfounded, inputs, true)
         raise Refused("messages justify each other in too many ways")
+
+    def shorter_than(self, solution: Solution, goal: Bit) -> Iterator[Solution]:
+        """Yield solutions of the goal with ever fewer steps. The last query, which has none, may take very long."""
+        steps = [-taken.is_idle for history in self.formula.histories for taken in history.taken]
+        at_least = self._circuit.at_least(steps)
+        with suppress(Refused):
+            while shorter := self.find(self._circuit.both(goal, -at_least[len(solution.order)])):
+                yield shorter
+                solution = shorter
 
     def _ordered(self, inputs: set[int], true: set[Bit]) -> tuple[tuple[tuple[Step, Taken], ...], set[Bit]]:
         """Take each step as soon as its facts are made. Return that order, and the true facts that it never makes."""

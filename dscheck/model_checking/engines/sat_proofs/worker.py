@@ -4,7 +4,7 @@ That proof asks a SAT solver whether the invariants of a check hold, while the p
 `pipeline.history_lane`. In a thread, the solver would hold the GIL, and count against the time and memory of the
 search. `ProofProcess` is the parent's side, and `work` the child's. The child sends:
 
-    Proved, Refuted     each result as soon as it has one. A `Proved` may be followed by a more complete one.
+    Proved, Refuted     each result as soon as it has one. A more complete or a shorter one may follow.
     _Usage              its CPU time and memory, many times a second
     a string            why it has given up
 
@@ -19,6 +19,7 @@ import time
 from collections.abc import Collection
 from contextlib import closing
 from functools import partial
+from math import inf
 from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
@@ -32,7 +33,12 @@ from dscheck.language.analysis import RECURSION_LIMIT
 from dscheck.model_checking.engines.registry import coverage_of_walks
 from dscheck.model_checking.engines.sat_proofs.applicability import Problem
 from dscheck.model_checking.engines.sat_proofs.proof import Proved, Refuted, prove
-from dscheck.model_checking.engines.thresholds import HISTORY_FIRST_SECONDS, HISTORY_WALK_DEPTH, SCOUT_BYTES
+from dscheck.model_checking.engines.thresholds import (
+    HISTORY_FIRST_SECONDS,
+    HISTORY_SHORTENING_SECONDS,
+    HISTORY_WALK_DEPTH,
+    SCOUT_BYTES,
+)
 
 _GC_THRESHOLD = 300_000  # Circuits consist of many small objects without cycles.
 
@@ -129,13 +135,16 @@ class ProofProcess:
         elif budget.share >= 1:
             allotment.lend_core()
         child.send_bytes(job)
+        used_seconds, end_of_shortening = 0.0, inf
         while True:
             message = child.receive()
             if isinstance(message, _Usage):
-                allotment.helper_bytes = message.resident_bytes
+                used_seconds, allotment.helper_bytes = message
             match message:
                 case str(obstacle):
                     return obstacle
+                case _Usage(seconds) if seconds > end_of_shortening:
+                    return ""
                 case _Usage(seconds) if seconds > budget.seconds:
                     self.is_over_budget = True
                     return f"it took over {budget.seconds:g} seconds"
@@ -144,8 +153,10 @@ class ProofProcess:
                     return "it ran out of memory"
                 case Proved() | Refuted() as result:
                     self.result = result
-                    if isinstance(result, Refuted) or result.is_final:
+                    if result.is_final:
                         return ""
+                    if isinstance(result, Refuted):
+                        end_of_shortening = min(end_of_shortening, used_seconds + HISTORY_SHORTENING_SECONDS)
                     if budget.share is not None:
                         allotment.lend_core()
 

@@ -299,7 +299,7 @@ def test_counterexample_to_an_awaited_property_is_preferred():
     invariants = "\n".join(f"invariant not_{v}: all(n.level != {v} for n in Node)" for v in (1, 2))
     problem = problem_of(system_of(spec(members, invariants, size=1)))
     for name in ("not_1", "not_2", "assertion"):
-        (result,) = proof.prove(problem, {name})
+        *_, result = proof.prove(problem, {name})
         assert name in result.violations
 
 
