@@ -31,6 +31,8 @@ def records_with(numbers, turns=TURNS):
 def written(records, path):
     if path.suffix == ".jsonl":
         lines = map(json.dumps, records)
+    elif path.suffix == ".csv":
+        lines = [",".join(records[0]), *(",".join(map(str, one.values())) for one in records)]
     else:
         lines = (" ".join(f"{key}={json.dumps(value)}" for key, value in one.items()) for one in records)
     path.write_text("\n".join(lines) + "\n")
@@ -39,7 +41,9 @@ def written(records, path):
 
 @pytest.mark.parametrize(("numbers", "outcome"), NUMBERS.values(), ids=NUMBERS)
 def test_a_log_may_count_in_any_style(numbers, outcome, tmp_path):
-    assert dscheck.verify(written(records_with(numbers), tmp_path / "run.log")).outcome == outcome
+    records = records_with(numbers)
+    sources = [records, *(written(records, tmp_path / name) for name in ("run.log", "run.csv", "run.jsonl"))]
+    assert [dscheck.verify(source).outcome for source in sources] == [outcome] * len(sources)
 
 
 @pytest.mark.parametrize("numbers", [[1, 2, 3, 4, 5, 6], [1, 2, 4, 5, 8, 9]])

@@ -27,7 +27,7 @@ from dscheck.traces.events.event import (
     finished,
 )
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import ABSENT, EventColumns, PackedEvents
+from dscheck.traces.events.packed_events import ABSENT, ZERO_SEQ, EventColumns, PackedEvents
 from dscheck.traces.events.recorded_values import fast_decode
 from dscheck.traces.events.tagged_values import decode
 from dscheck.traces.logs.syntax.clock_parsing import clock_in_text, listed
@@ -330,7 +330,8 @@ class EventBuilder:
     Attributes:
         numbered_nodes: as `FileOrigins.numbered`.
         unknown: the first location of each field that is not native.
-        allows_placeholders: `term=-1` means that there is no term. A header or a recorder promises valid values.
+        allows_placeholders: `term=-1` means that there is no term, and `seq` may be 0. A header or a recorder
+            promises valid values.
     """
 
     def __init__(self, nodes: tuple[str, ...] = (), unit: str = "ns", times: TimeDefaults = NO_DEFAULTS) -> None:
@@ -370,6 +371,9 @@ class EventBuilder:
         except _InvalidField as expected:
             if self.allows_placeholders and is_placeholder(name, value):
                 return self.event({**record, "ts": time, name: None}, place)
+            if self.allows_placeholders and name == "seq" and value in ZERO_SEQ:
+                unnumbered = self.event({**record, "ts": time, name: None}, place)
+                return replace(unnumbered, other={**unnumbered.other, name: value})
             raise _field_error(place, name, value, str(expected)) from None
         if "group" in record:
             event_draft.other = {"group": record["group"], **event_draft.other}
