@@ -180,5 +180,6 @@ def test_reader_accepts_headers_that_the_schema_accepts(fields: dict[str, Any]) 
 @pytest.mark.parametrize("record", BAD, ids=json.dumps)
 def test_reader_rejects_what_the_schema_rejects(record: dict[str, Any]) -> None:
     assert not VALIDATOR.is_valid(record)
+    header = '{"format": "dscheck-trace/1"}\n' if "seq" in record else ""  # Without it, `seq` may count from 0.
     with pytest.raises(TraceError):
-        read_source(source_of(json.dumps(record)), "native")
+        read_source(source_of(header + json.dumps(record)), "native")
