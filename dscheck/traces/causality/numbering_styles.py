@@ -26,7 +26,7 @@ def with_native_numbers(trace: Trace) -> Trace:
     is_gapless = bool((np.diff(np.sort(logged)) == 1).all())
     if (logged == ranks).all():
         style = _FROM_ZERO
-    elif is_gapless and (logged.min() <= 1 or _skips_within_a_node(columns, logged)):
+    elif is_gapless and may_share_a_counter(trace) and (logged.min() <= 1 or _skips_within_a_node(columns, logged)):
         style = _SHARED
     else:
         return trace
@@ -40,7 +40,9 @@ def may_share_a_counter(trace: Trace) -> bool:
     columns = columns_of(trace)
     logged = _logged_numbers(columns)
     has_several_nodes = columns.node[0] != columns.node[-1]
-    return bool(not trace.has_header and has_several_nodes and np.diff(np.sort(logged)).all())
+    # The readers supply the numbers of the other nodes.
+    are_recorded = np.array([node in trace.edges.numbered for node in columns.nodes])[columns.node] | (logged == 0)
+    return bool(not trace.has_header and has_several_nodes and are_recorded.all() and np.diff(np.sort(logged)).all())
 
 
 def _logged_numbers(columns: Columns) -> Numbers:

@@ -60,6 +60,15 @@ def test_a_single_node_shares_no_counter(numbers, tmp_path):
     assert dscheck.verify(written(records_with(numbers, TURNS[:2]), tmp_path / "run.jsonl")).outcome == "rejected"
 
 
+def test_a_node_without_numbers_fills_no_gap():
+    records = [*records_with([2, 3], TURNS[:2]), {"node": "b", "ts": "2026-03-01T10:00:05Z"}]
+    assert dscheck.verify(records).outcome == "rejected"
+
+
+def test_nodes_that_begin_late_and_never_take_turns_may_have_lost_their_first_events():
+    assert dscheck.verify(records_with([71, 72, 73, 74], TURNS[:4])).outcome == "unknown"
+
+
 def test_a_shared_counter_hides_no_overlap(tmp_path):
     turns = [("a", True), ("b", True), ("a", False), ("b", False)]
     report = dscheck.verify(written(records_with([0, 1, 2, 3], turns), tmp_path / "run.log"))
