@@ -153,13 +153,13 @@ def test_convert_keeps_source_locations(folder, dscheck):
         (["--to", "xml", "a.jsonl"], "'xml'"),
         (["--to", "native", "gone"], "gone: cannot be read: No such file or directory"),
         (["--to", "shiviz", "a.jsonl"], "a.jsonl:1: event 1 of a has no vector clock"),
-        (["--to", "native", "a.jsonl", "b.jsonl"], "b.jsonl:1: `seq` holds 0"),
+        (["--to", "native", "a.jsonl", "b.jsonl"], "b.jsonl:1: `seq` holds -1"),
         (["--to", "itf", "a.jsonl", "a.jsonl"], "ITF holds one execution, not 2"),
     ],
 )
 def test_conversion_errors(arguments, message, folder, dscheck):
     Path("a.jsonl").write_text('{"node": "a", "ts": 1}\n{"node": "b", "ts": 1}\n', "utf-8")
-    Path("b.jsonl").write_text('{"node": "a", "seq": 0}\n', "utf-8")
+    Path("b.jsonl").write_text('{"node": "a", "seq": -1}\n', "utf-8")
     code, out, err = dscheck("convert", *arguments)
     assert (code, out) == (2, "")
     assert message in err

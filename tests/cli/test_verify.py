@@ -364,7 +364,7 @@ def test_invalid_options(arguments, message, trace, dscheck):
     [
         ("", [], "x.log: error: the file is empty"),
         ("hello\n", ["--separate"], "x.log: error: no line was recognized as an event"),
-        ('{"node": "a", "seq": 0}\n', [], "x.log:1: error: `seq` holds 0, not a positive integer"),
+        ('{"node": "a", "seq": -1}\n', [], "x.log:1: error: `seq` holds -1, not a positive integer"),
         ('{"node": "a", "ts": 1}\n{"node": }\n', [], "x.log:2: error: "),
         ("a b\n", ["--from", "shivis"], "did you mean `shiviz`?"),
         ("a b\n", ["--pattern", "(?<node>"], "the regular expression '(?<node>' is invalid"),
