@@ -6,50 +6,59 @@ Many programs count from 0, or use one counter for all nodes. A header states th
 from dataclasses import replace
 
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
-from dscheck.traces.causality.columns import Columns, columns_of
+from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.history_order import is_numbered_consecutively
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import ZERO_SEQ
-
-_FROM_ZERO = "`seq` counts the events of each node from 0."
-_SHARED = "`seq` counts the events of all nodes together."
+from dscheck.traces.events.packed_events import ZERO_SEQ, packed
 
 
 def with_native_numbers(trace: Trace) -> Trace:
-    """Number the events of each node from 1, if no number is missing or repeated in another style."""
+    """Convert numbers that start at 0, and those of a shared counter that skips none."""
     if trace.has_header or is_numbered_consecutively(trace):
         return trace
-    columns = columns_of(trace)
-    logged = _logged_numbers(columns)
-    ranks = np.arange(len(logged)) - columns.starts[columns.node]
-    is_gapless = bool((np.diff(np.sort(logged)) == 1).all())
-    if (logged == ranks).all():
-        style = _FROM_ZERO
-    elif is_gapless and may_share_a_counter(trace) and (logged.min() <= 1 or _skips_within_a_node(columns, logged)):
-        style = _SHARED
-    else:
-        return trace
-    events = columns.events.changed(seq=(ranks[columns.row] + 1).tolist())
-    events.drop_field("seq")
-    return replace(trace, events=events, notes=(*trace.notes, Assumption(AssumptionKind.READING, style, EVERY_SUBJECT)))
+    return _counted_by_node(_counted_from_one(trace))
 
 
 def may_share_a_counter(trace: Trace) -> bool:
     """Return whether one counter for several nodes could explain the numbers that each of them skips."""
+    events = packed(trace.events)
+    are_distinct = np.diff(np.sort(events.numbers("seq"))).all()
+    has_several_nodes = len(events.nodes()[0]) > 1
+    return bool(not trace.has_header and has_several_nodes and _at_numbered_nodes(trace).all() and are_distinct)
+
+
+def _counted_from_one(trace: Trace) -> Trace:
+    events = packed(trace.events)
+    is_zero = np.array([value in ZERO_SEQ for value in events.field_values("seq")], bool)
+    if not is_zero.any():
+        return trace
+    numbers = np.where(is_zero, 1, events.numbers("seq") + _at_numbered_nodes(trace))
+    names, node = events.nodes()
+    numbered = {**trace.edges.numbered, **{names[code]: () for code in node[is_zero].tolist()}}
+    return _renumbered(replace(trace, edges=replace(trace.edges, numbered=numbered)), numbers, "from 0")
+
+
+def _counted_by_node(trace: Trace) -> Trace:
     columns = columns_of(trace)
-    logged = _logged_numbers(columns)
-    has_several_nodes = columns.node[0] != columns.node[-1]
-    # The readers supply the numbers of the other nodes.
-    are_recorded = np.array([node in trace.edges.numbered for node in columns.nodes])[columns.node] | (logged == 0)
-    return bool(not trace.has_header and has_several_nodes and are_recorded.all() and np.diff(np.sort(logged)).all())
+    numbers = columns.events.numbers("seq")[columns.index]
+    is_gapless = (np.diff(np.sort(numbers)) == 1).all()
+    nodes_take_turns = ((np.diff(numbers) > 1) & (np.diff(columns.node) == 0)).any()
+    if not (is_gapless and may_share_a_counter(trace) and (numbers.min() == 1 or nodes_take_turns)):
+        return trace
+    ranks = np.arange(len(numbers)) - columns.starts[columns.node]
+    return _renumbered(trace, ranks[columns.row] + 1, "the events of all nodes together")
 
 
-def _logged_numbers(columns: Columns) -> Numbers:
-    """Return `seq` by row."""
-    is_zero = np.array([value in ZERO_SEQ for value in columns.events.field_values("seq")], bool)
-    return np.where(is_zero, 0, columns.events.numbers("seq"))[columns.index]
+def _at_numbered_nodes(trace: Trace) -> Marks:
+    """Mark the events of the nodes that record `seq`. The readers supply the numbers of the others."""
+    names, node = packed(trace.events).nodes()
+    marks: Marks = np.array([name in trace.edges.numbered for name in names], bool)[node]
+    return marks
 
 
-def _skips_within_a_node(columns: Columns, logged: Numbers) -> bool:
-    return bool(((np.diff(logged) > 1) & (np.diff(columns.node) == 0)).any())
+def _renumbered(trace: Trace, numbers: Numbers, style: str) -> Trace:
+    events = packed(trace.events).changed(seq=numbers.tolist())
+    events.drop_field("seq")
+    assumption = Assumption(AssumptionKind.READING, f"`seq` counts {style}.", EVERY_SUBJECT)
+    return replace(trace, events=events, notes=(*trace.notes, assumption))

@@ -88,7 +88,7 @@ _DOUBTS = (
 )  # the kinds of fault whose reason is a `Doubt`
 _OWN_IDS = "Give each send its own id."
 _IF_CLOCKS_REPEAT = "If a clock need not tick on every line, pass --mapping with a file that has `header.loose = true`."
-_IF_SEQ_DIFFERS = "Pass --gaps, or write `seq = null` in a mapping file."
+_IF_SEQ_DIFFERS = "Write `seq = null` in a mapping file, or pass --gaps if lines are really missing."
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # Finding the culprit takes one check per suspect, and cannot change the verdict.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *VERSION_FIELDS)

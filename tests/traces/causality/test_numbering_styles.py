@@ -16,6 +16,7 @@ NUMBERS = {
     "all nodes from 0": ([0, 1, 2, 3, 4, 5], "accepted"),
     "all nodes, begun earlier": ([71, 72, 73, 74, 75, 76], "accepted"),
     "all nodes, with holes": ([1, 2, 4, 5, 8, 9], "unknown"),
+    "all nodes from 0, with a hole": ([0, 1, 2, 4, 5, 6], "unknown"),
     "each node, with a loss": ([1, 2, 1, 2, 4, 5], "rejected"),
     "each node, with a repetition": ([1, 2, 1, 2, 2, 3], "rejected"),
 }
@@ -67,6 +68,12 @@ def test_a_node_without_numbers_fills_no_gap():
 
 def test_nodes_that_begin_late_and_never_take_turns_may_have_lost_their_first_events():
     assert dscheck.verify(records_with([71, 72, 73, 74], TURNS[:4])).outcome == "unknown"
+
+
+def test_the_event_numbered_0_comes_first_wherever_its_line_is():
+    turns = [("a", True), ("a", False), ("b", True), ("b", False)]
+    from_zero, from_one = (dscheck.verify(records_with(numbers, turns)) for numbers in ([1, 0, 2, 3], [2, 1, 3, 4]))
+    assert from_zero.outcome == from_one.outcome != "accepted"
 
 
 def test_a_shared_counter_hides_no_overlap(tmp_path):
