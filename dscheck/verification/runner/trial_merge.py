@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import chain, compress, product
+from itertools import compress, product
 from math import prod
 
 from dscheck.base.record import record
@@ -147,11 +147,11 @@ def revised_results(
             together = _why_too_costly(alone.values(), outlines) or verify_together(group)
             revised.update(_unless_conflicting(alone, outlines, _names(group, results), together))
     for members in _linked_groups([outline for _, outline in accepted], _may_be_namesakes):
-        namesakes = [accepted[member][0] for member in members]
-        together = verify_together(namesakes)
-        reason = f"{_names(namesakes, results)} were written at the same time, and may be one run on several hosts."
-        for run in chain.from_iterable(namesakes):
-            revised[run.position] = _warned(revised[run.position], together, reason)
+        group, outlines = zip(*(accepted[member] for member in members), strict=True)
+        alone = {run.position: revised[run.position] for log in group for run in log}
+        together = _why_too_costly(alone.values(), outlines) or verify_together(group)
+        reason = f"{_names(group, results)} were written at the same time, and may be one run on several hosts."
+        revised.update((at, _warned(result, together, reason)) for at, result in alone.items())
     return list(revised.values())
 
 
@@ -254,7 +254,7 @@ def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *
 
 
 def _warned(result: TraceResult, together: TraceResult | str, reason: str) -> TraceResult:
-    """Warn of each acceptance of locks or leaders that does not stand in the joined run."""
+    """Warn of each acceptance of locks or leaders unless it stands in the joined run."""
     reading = None if isinstance(together, str) else together
     exemption = "the runs of parallel tests also overlap, and reuse their names"
     joined = Alternative(Doubt(Cause.GROUPING, reason, _REMEDY), reading, must_decide=True, only_warns=exemption)

@@ -26,7 +26,7 @@ from dscheck.traces.logs.syntax.writer_labels import normalized
 
 RUN_WORDS = word_set("run trial scenario episode test experiment")
 _WITHIN_A_HOST = word_set("thread tid goroutine task worker pid")
-_OFTEN_WITHIN_A_HOST = word_set("process proc client rank session")
+_OFTEN_WITHIN_A_HOST = word_set("process proc client rank")
 _MAX_UNREAD_NAMES = 3
 _SHORT_NAME = lazy_pattern(r"[\w.-]{1,30}")
 
