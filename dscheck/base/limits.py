@@ -243,8 +243,10 @@ def _wait_for_limit(
     over: threading.Event, seconds_left: Callable[[], float], max_memory: int | None, is_cut_off: Callable[[], bool]
 ) -> _Reason | None:
     """Return the exception for the first limit that is reached, or None once `over` is set."""
+    if over.wait(_MIN_POLL_SECONDS):  # Many blocks are so short that looking would take as long as they do.
+        return None
     used = resident_bytes()
-    if max_memory is None:  # Most blocks end before the first look, and so never read the size of the machine.
+    if max_memory is None:  # Most others end before the first look, and so never read the size of the machine.
         if over.wait(min(_MAX_POLL_SECONDS, max(0.0, seconds_left()))):
             return None
         allowed = max(default_memory_limit(), used + _HEADROOM_BYTES)

@@ -9,7 +9,7 @@ import csv
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from itertools import islice
 from typing import Any
 
@@ -192,6 +192,7 @@ def _field(name: str) -> str:
     return plain if plain in FIELDS or plain == "result" else name
 
 
+@lru_cache(maxsize=256)
 def _plain(name: str) -> str:
     return re.sub(r"[\s-]+", "_", _UNIT.sub("", name).strip().lower())
 
@@ -236,6 +237,7 @@ _ERRORS = frozenset(
 )
 
 
+@lru_cache(maxsize=16)  # Several stages ask for the format of a file.
 def looks_like(head: str, name: str) -> str | None:
     """Return the evidence that a file is a table, or None."""
     table = table_in(head.split("\n"))

@@ -4,6 +4,7 @@ import re
 from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
 from copy import deepcopy
+from functools import partial
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -111,10 +112,12 @@ class _MappedMembers:
     def __init__(self, mapping: FieldMapping) -> None:
         self.members = [
             (rule, path, re.compile(rf"(?<![\w-]){re.escape(path.rpartition('.')[2])}{ASSIGNED}{_MEMBER_VALUE}"))
-            for rule in deepcopy(mapping.rules)  # Rules remember what they matched, for notes about records.
+            for rule in mapping.rules
             for path in rule.paths
             if rule.name in ("role", "hold", "kind", "lc", "vc", "f", "action") and not path.startswith("@")
         ]
+        # Rules remember what they matched, for notes about records, so only copies are applied here.
+        self._copy_of = partial(deepcopy, memo={})
 
     def fields_in(self, text: str, parsed_keys: Container[str] = ()) -> str:
         """Return the native fields of a text as `key=value` pairs, except those whose keys were parsed."""
@@ -122,7 +125,7 @@ class _MappedMembers:
         for rule, path, member in self.members:
             if path not in parsed_keys and rule.lines[0].path not in parsed_keys:
                 with suppress(ValueError):
-                    values = (rule.value({path: value}, "") for value in member.findall(text))
+                    values = (self._copy_of(rule).value({path: value}, "") for value in member.findall(text))
                     pairs += [f"{rule.name}={value}" for value in values if value is not ABSENT]
         return " ".join(pairs)
 
