@@ -3,12 +3,10 @@
 import gc
 import math
 import os
-import re
 import runpy
 import shutil
 from collections import Counter
 from collections.abc import Callable, Generator, Iterator
-from itertools import count
 from pathlib import Path
 
 import pytest
@@ -22,9 +20,11 @@ from dscheck.testing.pytest_support.settings import ASSUMPTION
 from tests.support.fixtures.browser import browser, tab  # noqa: F401 - fixtures
 from tests.support.fixtures.compilers import cache_folder, fake_compiler, unoptimizing_compiler  # noqa: F401 - fixtures
 from tests.support.fixtures.network_namespaces import isolated_tlc  # noqa: F401 - a fixture
+from tests.support.fixtures.temporary_folders import new_folder
 
 pytest_plugins = [
     "tests.support.fixtures.brief_reports",
+    "tests.support.fixtures.default_suite",
     "tests.support.fixtures.shared_compilation",
     "tests.support.fixtures.tiers",
 ]
@@ -43,9 +43,6 @@ explanation_errors.PROPAGATED += (Exception,)  # A user gets a note, which would
 HERE = Path(__file__).parent
 GOLDEN = HERE / "golden"
 CACHE_FOLDER = find_cache_folder()
-FOLDER_NUMBERS = count()
-DEFAULT_SUITE = "not slow and not second_tier"
-MODULE_TIER = re.compile(r"^pytestmark = \[?\s*pytest\.mark\.(second_tier|slow)\b", re.MULTILINE)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -77,24 +74,6 @@ def pytest_collection() -> Generator[None, object, object]:
         result = yield
         gc.freeze()
     return result
-
-
-def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Spare the default suite the import of modules that are marked as a whole: they have no test for it."""
-    if config.getoption("markexpr") == DEFAULT_SUITE and collection_path.match("test_*.py"):
-        return bool(MODULE_TIER.search(collection_path.read_text("utf-8"))) or None
-    return None
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_pycollect_makeitem(collector: pytest.Collector, name: str, obj: object) -> list[pytest.Item] | None:
-    """Likewise spare it the cases of functions that are marked as a whole, unless the command names a function."""
-    config = collector.config
-    is_default_suite = config.getoption("markexpr") == DEFAULT_SUITE
-    if is_default_suite and name.startswith("test_") and not any("::" in argument for argument in config.args):
-        is_marked = any(mark.name in ("second_tier", "slow") for mark in getattr(obj, "pytestmark", ()))
-        return [] if is_marked else None
-    return None
 
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects
@@ -137,11 +116,8 @@ def small_collections() -> None:
 
 @pytest.fixture
 def tmp_path(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Return an empty folder. pytest's own fixture lists all earlier ones to find a free name, in quadratic time."""
-    name = re.sub(r"\W", "_", request.node.name)[:30]
-    path = tmp_path_factory.getbasetemp() / "tests" / f"{name}_{next(FOLDER_NUMBERS)}"
-    path.mkdir(parents=True)
-    return path
+    """Return an empty folder."""
+    return new_folder(tmp_path_factory.getbasetemp() / "tests", request.node.name)
 
 
 @pytest.fixture
