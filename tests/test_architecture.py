@@ -103,6 +103,7 @@ def test_the_package_has_at_most_twenty_folders() -> None:
     assert len(list(PACKAGE.glob("*/__init__.py"))) <= 20
 
 
+@pytest.mark.second_tier
 def test_no_test_imports_another_test() -> None:
     """What tests share belongs in tests/support."""
     cross_import = re.compile(r"^ *(from|import) (tests\b(?!\.support)|\.)", re.MULTILINE)

@@ -13,6 +13,7 @@ import pytest
 
 import dscheck
 from dscheck.clocks import LamportClock, VectorClock
+from tests.support.fixtures.tiered_cases import default, tiered
 
 HEALTHY, FAULTY = "a+ a- b+ b- a+ a-", "a+ a- b+ a+ b- a-"
 STORIES = pytest.mark.parametrize(("order", "outcome"), [(HEALTHY, "accepted"), (FAULTY, "rejected")])
@@ -146,11 +147,13 @@ def test_the_time_in_extra_is_the_time_of_the_event(key, number, order, times, o
 @pytest.mark.parametrize("key", ["ts", "timestamp", "t"])
 @pytest.mark.parametrize(
     ("ticks", "if_strict", "as_times"),
-    [
-        ((1, 2, 3, 7), "accepted", "accepted"),
-        ((3, 7, 1, 2), "accepted", "accepted"),
-        ((1, 5, 3, 7), "unknown", "rejected"),
-    ],
+    tiered(
+        [
+            ((1, 2, 3, 7), "accepted", "accepted"),
+            ((3, 7, 1, 2), "accepted", "accepted"),
+            default((1, 5, 3, 7), "unknown", "rejected"),
+        ]
+    ),
 )
 def test_an_overlap_only_in_ticks_beside_real_times_is_a_warning(key, ticks, if_strict, as_times):
     records = [{**fields, key: tick} for fields, tick in zip(holds("a+ a- b+ b-"), ticks, strict=True)]

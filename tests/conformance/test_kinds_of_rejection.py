@@ -53,6 +53,7 @@ def test_repeated_broadcasts_do_not_multiply_the_explanations(verify):
     assert finding.counts["explanations"] <= 2
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("action", ["ask", "retry"])
 def test_rules_that_a_later_send_names_stay_apart(verify, action):
     named = 'event named = "{node} tells {q} in {a}" as "kind=send message=Ask peer={q} action={a}"\n'

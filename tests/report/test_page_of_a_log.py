@@ -36,6 +36,7 @@ def captures_of(use):
     return {name: text for name, text in use.example.parts if name}
 
 
+@pytest.mark.second_tier
 def test_each_template_has_its_count_and_a_line_with_its_captures(verified):
     (trace,) = verified(HEALTHY).traces
     assert [(use.meaning, use.count, use.example.place.line) for use in trace.templates] == [
@@ -77,6 +78,7 @@ def test_lines_stay_text_and_lose_their_secrets(verified):
     assert "hunter2" not in page
 
 
+@pytest.mark.second_tier
 def test_lines_without_an_event_are_not_saved_or_shown_without_context(verified):
     assert "wrote" not in report_as_json(verified(HEALTHY))
     assert "wrote" not in report_as_html(verified(HEALTHY, context=0))
@@ -104,6 +106,7 @@ def test_offsets_have_one_unit(verified):
     assert sorted(witness.offset for witness in finding.core) == ["+0 s", "+0.7 s", "+1.4 s", "+2.1 s"]
 
 
+@pytest.mark.second_tier
 def test_a_page_of_many_runs_omits_diagrams_to_stay_small(verified, monkeypatch):
     report = verified(HEALTHY)
     monkeypatch.setattr(report_page, "_MAX_TRACE_BYTES", limit := 2 * len(report_as_html(report)))

@@ -68,6 +68,7 @@ def setters_in(folder):
     return found
 
 
+@pytest.mark.second_tier
 def test_only_the_listed_functions_set_an_outcome():
     """A new reason to distrust a verdict is a `Guess`, and needs no entry here."""
     allowed = {(file, name) for place in PLACES.values() for file, names in place.items() for name in names}

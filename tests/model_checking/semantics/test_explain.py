@@ -127,6 +127,7 @@ sum(p.level for p in Node) < 6 = false
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("formula", CASES)
 def test_explanations(formula: str) -> None:
     assert lines(explained(formula)) == CASES[formula].strip("\n").split("\n")

@@ -303,6 +303,7 @@ def test_answers_do_not_depend_on_how_a_number_is_written(seeds):
         ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds", [range(1), pytest.param(range(1, 3), marks=pytest.mark.second_tier), *further_seeds(3, 40)]
 )

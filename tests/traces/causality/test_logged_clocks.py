@@ -10,6 +10,7 @@ from click.testing import CliRunner
 import dscheck
 from dscheck.cli.convert import convert
 from tests.support.fixtures.sweeps import further_seeds
+from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.clock_runs import CORRECT, FAULTY, HABITS, records, simulate
 from tests.support.oracles.vector_merges import missed_ticks, wrong_merges
 
@@ -87,7 +88,7 @@ MERGES = {
 }
 
 
-@pytest.mark.parametrize(("text", "expected"), MERGES.values(), ids=MERGES)
+@pytest.mark.parametrize(("text", "expected"), one_healthy(MERGES.values(), ACCEPTED), ids=MERGES)
 def test_vector_may_not_know_too_much(text, expected):
     assert verdict(log(text)) == expected
 

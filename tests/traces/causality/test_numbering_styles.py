@@ -6,6 +6,7 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
+from tests.support.fixtures.tiered_cases import one_healthy
 
 TURNS = [("a", True), ("a", False), ("b", True), ("b", False), ("a", True), ("a", False)]
 NUMBERS = {
@@ -42,7 +43,7 @@ def written(records, path):
     return path
 
 
-@pytest.mark.parametrize(("numbers", "outcome"), NUMBERS.values(), ids=NUMBERS)
+@pytest.mark.parametrize(("numbers", "outcome"), one_healthy(NUMBERS.values()), ids=NUMBERS)
 def test_a_log_may_count_in_any_style(numbers, outcome, tmp_path):
     records = records_with(numbers)
     sources = [records, *(written(records, tmp_path / name) for name in ("run.log", "run.csv", "run.jsonl"))]

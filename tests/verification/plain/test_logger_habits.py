@@ -129,6 +129,7 @@ def test_one_node_may_use_another_key(key, other_key, healthy, faulty, tmp_path)
     assert outcome_of(records(faulty), tmp_path) == "rejected"
 
 
+@pytest.mark.second_tier
 def test_a_node_that_repeats_its_sends_under_another_key_has_sent_once(tmp_path):
     steps = [("a", "event", "send", 1), ("a", "event", "send", 5), ("a", "msg", "send", 1)]
     steps += [("b", "event", "recv", 2), ("b", "event", "recv", 6)]

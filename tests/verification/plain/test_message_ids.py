@@ -205,6 +205,7 @@ def test_a_key_that_no_receive_shares_with_a_send_raises_no_doubt(clock, outcome
     assert verified(as_json(records(keys, clock), tmp_path)).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("key", "values"),
     [

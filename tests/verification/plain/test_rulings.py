@@ -495,19 +495,21 @@ def test_what_contradicts_the_sample_counts_however_late_it_comes(late, outcome,
 
 @pytest.mark.parametrize(
     ("second", "keys", "outcome"),
-    [
-        ((2, 3), "thread={thread}", "unknown"),
-        ((5, 6), "thread={thread}", "accepted"),
-        (None, "thread={thread}", "accepted"),
-        ((2, 3), "thread={thread} run_id={name}", "accepted"),
-        ((2, 3), "node={thread}", "accepted"),
-        ((2, 3), "process={thread} host={name}", "unknown"),
-        ((2, 3), "process={thread}", "warned"),
-        ((2, 3), "user={thread}", "warned"),
-        ((5, 6), "process={thread}", "accepted"),
-        ((2, 3), "client={thread} lock={name}", "accepted"),
-        ((2, 3), "rank={thread} run_id={name}", "accepted"),
-    ],
+    one_healthy(
+        [
+            ((2, 3), "thread={thread}", "unknown"),
+            ((5, 6), "thread={thread}", "accepted"),
+            (None, "thread={thread}", "accepted"),
+            ((2, 3), "thread={thread} run_id={name}", "accepted"),
+            ((2, 3), "node={thread}", "accepted"),
+            ((2, 3), "process={thread} host={name}", "unknown"),
+            ((2, 3), "process={thread}", "warned"),
+            ((2, 3), "user={thread}", "warned"),
+            ((5, 6), "process={thread}", "accepted"),
+            ((2, 3), "client={thread} lock={name}", "accepted"),
+            ((2, 3), "rank={thread} run_id={name}", "accepted"),
+        ]
+    ),
 )
 def test_files_of_namesakes_are_one_run_only_if_their_times_overlap_on_two_hosts(second, keys, outcome, tmp_path):
     def holds(name, times):

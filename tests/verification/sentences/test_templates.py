@@ -11,7 +11,7 @@ from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.templates.listing import listing
 from tests.support.fixtures.sentence_logs import drafted, followed, verified
-from tests.support.fixtures.tiered_cases import default, tiered
+from tests.support.fixtures.tiered_cases import default, one_healthy, tiered
 
 LOCK = "--word 'P{node} enters=acquire' --word 'P{node} leaves=release'"
 RELEASE_FIRST = "--word 'P{node} leaves=release' --word 'P{node} enters=acquire'"
@@ -187,7 +187,7 @@ def written(folder, lines, name="run.log"):
     return folder / name
 
 
-@pytest.mark.parametrize(("lines", "options", "code"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("lines", "options", "code"), one_healthy(CASES.values(), healthy=0), ids=CASES)
 def test_exit_code(tmp_path, lines, options, code):
     assert verified(written(tmp_path, lines), options).exit_code() == code
 
@@ -313,6 +313,7 @@ def test_a_bad_word_is_refused_with_its_position_and_a_remedy(tmp_path, word, co
     assert refusal.value.help
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "wording",
     [
