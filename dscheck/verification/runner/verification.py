@@ -53,7 +53,7 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
         binding     says which events the lines are                 `verify_with_sentences`, `verify_with_recognition`
         joining     reads the files, and groups them into runs      `verify_in_one_pass`
         deciding    runs the checks and rules on each run           `Decider.decide`
-        settling    decides it again under each other reading       `decide_and_settle`
+        settling    decides it again for each alternative           `decide_and_settle`
         explaining  quotes the lines behind a failure               the end of `verify_as_bound`
 
     Args:

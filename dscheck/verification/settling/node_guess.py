@@ -35,15 +35,15 @@ if TYPE_CHECKING:
     from dscheck.verification.settling.bound_runs import BoundRun
     from dscheck.verification.settling.other_nodes import OtherNodes
 
-# Why an acceptance of logged fields stands with a warning, although one node for each file or stream contradicts it
-_OF_FIELDS = "two observers may both log `host=db1 role=leader`"
+# Without a rule file's `as`, a conflict between files or streams is only a warning, for this reason:
+_MAY_BE_OBSERVERS = "two observers may both log `host=db1 role=leader`"
 
 
 class NodeGuess:
     """The other nodes of one run.
 
     Args:
-        bound: the run with its records, unless no key could change its result.
+        bound: the run's records, to be read again with a further key. None if no key could change the result.
     """
 
     def __init__(self, run: Run, bound: "BoundRun | None") -> None:
@@ -51,24 +51,40 @@ class NodeGuess:
         self._bound = bound
         self._rules = run.context.rules
         self._is_declared = self._rules is not None and self._rules.translator is not None
+        # In an export, the node comes from a collector's labels, such as the pod, which is always a guess.
         self._is_guessed = bool(run.trace.edges.guessed_nodes) or "export" in run.trace.format
 
     def alternatives(self, finding: TraceFinding) -> Iterator[Alternative[Recheck]]:
-        """Yield each other choice of nodes that could change a verdict."""
-        is_accepted = finding.outcome is TraceOutcome.ACCEPTED
-        if self._is_guessed and finding.outcome in VERDICTS and self._reads_node(finding):
-            for nodes in self._nodes_by_logs:
-                if is_accepted or nodes.joins_nodes:  # More nodes cannot remove a violation, but fewer can.
-                    recheck = partial(self._recheck_rule, nodes)
-                    yield Alternative(nodes.doubt, recheck, must_decide=True, only_warns=nodes.only_warns)
-        elif self._is_guessed and is_accepted and finding.check in EXCLUSION and not is_of_rule(finding):
-            for nodes in self._nodes_by_logs:
-                reason = nodes.only_warns if self._is_declared else _OF_FIELDS
-                yield Alternative(nodes.doubt, partial(self._recheck_built_in, nodes), only_warns=reason)
-            for nodes in self._nodes_by_processes:
-                yield Alternative(nodes.doubt, partial(self._recheck_built_in, nodes))
+        """Yield the other choices of nodes that could change a verdict: those made in memory, and then further keys."""
+        if self._is_guessed and self._reads_node(finding):
+            yield from self._for_rule(finding)
+        elif self._is_guessed and finding.check in EXCLUSION and not is_of_rule(finding):
+            yield from self._for_lock_or_leader(finding)
         if self._bound is not None:
             yield from self._bound.finer_nodes(finding)
+
+    def _for_rule(self, finding: TraceFinding) -> Iterator[Alternative[Recheck]]:
+        """Repeat a rule that reads `node` with a node for each file or stream."""
+        if finding.outcome not in VERDICTS:
+            return
+        for nodes in self._nodes_by_logs:
+            # More nodes cannot remove a violation, but fewer can.
+            if finding.outcome is TraceOutcome.ACCEPTED or nodes.joins_nodes:
+                recheck = partial(self._recheck_rule, nodes)
+                yield Alternative(nodes.doubt, recheck, must_decide=True, only_warns=nodes.only_warns)
+
+    def _for_lock_or_leader(self, finding: TraceFinding) -> Iterator[Alternative[Recheck]]:
+        """Repeat an accepted check with a node for each file or stream, and then with one for each live process.
+
+        Only the events of locks and leaders show that a node is two processes, as when it acquires a lock twice.
+        """
+        if finding.outcome is not TraceOutcome.ACCEPTED:
+            return
+        for nodes in self._nodes_by_logs:
+            reason = nodes.only_warns if self._is_declared else _MAY_BE_OBSERVERS
+            yield Alternative(nodes.doubt, partial(self._recheck_built_in, nodes), only_warns=reason)
+        for nodes in self._nodes_by_processes:
+            yield Alternative(nodes.doubt, partial(self._recheck_built_in, nodes))
 
     def with_hints(self, finding: TraceFinding) -> TraceFinding:
         """Name the other nodes below a rule that is vacuous, which one node for all lines may have caused."""

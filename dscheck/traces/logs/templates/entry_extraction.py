@@ -136,8 +136,10 @@ class EntryExtractor:
         if entry.repeats and not can_be_copied:
             self._doubt_repeats(entry.line, (*names, ALL_EVENTS, ALL_LINES))
             entry.repeats = 0
+        # `action=a event=b` is one event with two names, and only its whole record shows the second.
+        has_several_names = len(names) > len(events)
         for copy in range(entry.repeats or 1):
-            self._add_events(entry, events, order, copy, is_whole=len(names) > len(events))
+            self._add_events(entry, events, order, copy, is_whole=has_several_names)
         return names
 
     def _add_events(
@@ -164,6 +166,7 @@ class EntryExtractor:
             fields["level"] = entry.level(prefers_preamble=self._file.needs.names_level)
         if "message" in wanted and fields.get("message") is None:
             fields["message"] = entry.message()
+        # The number of a line identifies its first entry. A further one, such as a copy, needs a mark of its own.
         marks: dict[str, Any] = {ENTRY: f"{self._file.event_count}.{copy}"} if entry.line == self._last_line else {}
         if entry.repeats:
             marks[REPEAT] = "true"
@@ -190,16 +193,14 @@ class EntryExtractor:
             own = {**fields, **captures, **marks}
             if "level" in captures:
                 own["level"] = stated_level({}, captures["level"], self._file.reader.mapping) or captures["level"]
-            shape = (name, *own)
+            # To save memory, most events keep only the columns that the rules read, and no record of all fields.
             record = None
             columns = {}
+            shape = (name, *own)
             is_example = self._file.event_count <= _MAX_WHOLE_RECORDS or shape not in self._shapes
-            keeps_record = self._file.keeps_all or self._file.declares_events or is_whole or is_example
-            if keeps_record:
+            if self._file.keeps_all or self._file.declares_events or is_whole or is_example:
                 self._shapes.add(shape)
-                for part, keys in self._file.part_keys.items():
-                    if own[part] is not None:
-                        keys[GIVEN if part in captures else entry.key_of(part, own[part])] = None
+                self._note_keys_of_parts(entry, own, captures)
                 record = {key: value for key, value in own.items() if key not in ("node", "ts", SUBJECT)}
             else:
                 columns = {key: own[key] if key in own else at_path(own, key) for key in wanted} | marks
@@ -208,6 +209,12 @@ class EntryExtractor:
             has_more_than_columns = record or order or entry.repeats
             if has_more_than_columns:
                 self._file.table.amend(record, order if at == carrier else {}, is_repeat=entry.repeats > 0)
+
+    def _note_keys_of_parts(self, entry: LogEntry, fields: Mapping[str, Any], captures: Mapping[str, Any]) -> None:
+        """Note which keys gave the level and the message, for the report. One event of each shape is enough."""
+        for part, keys in self._file.part_keys.items():
+            if fields[part] is not None:
+                keys[GIVEN if part in captures else entry.key_of(part, fields[part])] = None
 
     def _doubt_repeated_keys(self, entry: LogEntry, name: str | None, captures: Mapping[str, Any]) -> None:
         """Doubt an event if a rule reads a key that has two values and no capture, as in `moved id=7 to id=8`."""
