@@ -185,6 +185,22 @@ def test_the_threads_of_a_pool_are_not_nodes(order, threads):
     assert dscheck.verify(records).outcome == "unknown"
 
 
+@pytest.mark.parametrize(
+    ("key", "values", "is_suggested"),
+    [
+        ("message", ["got it", "got it", "gave it back", "gave it back"], False),
+        ("message", ["step 1", "step 2", "step 1", "step 2"], False),
+        ("phase", ["begin", "begin", "end", "end"], False),
+        ("cook", ["a", "b", "a", "b"], True),
+    ],
+)
+def test_a_key_that_describes_the_event_is_not_suggested_as_the_node(key, values, is_suggested):
+    records = [{"event": one["event"], key: value} for one, value in zip(holds("a+ b+ a- b-"), values, strict=True)]
+    report = dscheck.verify(as_log(records))
+    assert report.outcome == "unknown"
+    assert (f'"node": "{key}"' in str(report)) == is_suggested
+
+
 def test_an_iterable_with_named_fields_is_not_an_event(tmp_path):
     log = tmp_path / "run.jsonl"
     log.write_text("".join(f"{json.dumps(fields)}\n" for fields in holds(HEALTHY)))

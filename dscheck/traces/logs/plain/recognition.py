@@ -11,6 +11,7 @@ from dscheck.base.wording import counted
 from dscheck.traces.events.event import CRASH
 from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.events.packed_events import LOGGED_KEYS
+from dscheck.traces.logs.meaning.detection.log_fields import MESSAGE_KEYS
 from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, NODE_KEYS
 from dscheck.traces.logs.meaning.vocabulary import (
     Meaning,
@@ -205,10 +206,22 @@ class Recognition:
         ]
         usable = [one for one in self.survey.logged if one not in read and one.covers(rows) and one.is_scalar_at(rows)]
         usable = [column for column in usable if column.key != "level" and not is_key_of_logical_time(column.key)]
-        varying = [column for column in usable if len(column.names_at(rows)) > 1]
+        varying = [column for column in usable if len(column.names_at(rows)) > 1 and not self._describes_event(column)]
         if varying:
             return min(varying, key=lambda column: len(column.names_at(rows))).source
         return LOGGER if self._has_several_loggers(rows) else None
+
+    def _describes_event(self, column: Column) -> bool:
+        """Return whether a key says what happens, like a message, or a `phase` that is `begin` at every acquire.
+
+        Taken for the node, it would give all holds to one holder, and so hide an overlap.
+        """
+        holds = (topic.events for topic in self.topics if topic.check == LOCKS and topic.events)
+        for events in holds:
+            acquiring, releasing = (column.names_at(events.rows(one)) for one in (Meaning.ACQUIRE, Meaning.RELEASE))
+            if acquiring and releasing and acquiring.isdisjoint(releasing):
+                return True
+        return column.key in MESSAGE_KEYS
 
     def _has_several_loggers(self, rows: Sequence[int]) -> bool:
         """Return whether these lines have names such as `[worker-1]`. A bare word may just begin the message."""
