@@ -24,9 +24,9 @@ from tests.support.fixtures.temporary_folders import new_folder
 
 pytest_plugins = [
     "tests.support.fixtures.brief_reports",
-    "tests.support.fixtures.default_suite",
     "tests.support.fixtures.shared_compilation",
     "tests.support.fixtures.tiers",
+    "tests.support.fixtures.default_suite",  # after `tiers`, which it imports
 ]
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.

@@ -57,10 +57,26 @@ def test_varying_fixture(shared): pass
 @pytest.mark.parametrize("doubled", [1, 2], indirect=True)
 def test_indirect(doubled): pass
 
+@pytest.fixture(scope="module")
+def derived(size): return size
+
+@pytest.mark.parametrize("size", [1, 2], scope="module")
+def test_derived_fixture(size, derived): assert size == derived
+
+@pytest.mark.xfail
+@pytest.mark.parametrize("size", [1, 2])
+def test_expected_failure(size): pass
+
+@pytest.mark.parametrize("size", range(20))
+def test_returning(size): return False
+
+@pytest.mark.parametrize("reason", ["DSCHECK_HISTORIES is not set", "no Java"])
+def test_two_skips(reason): pytest.skip(reason)
+
 @pytest.mark.parametrize("size", [pytest.param(1, marks=pytest.mark.slow)])
 def test_only_slow(size): pass
 """
-APART = ("own_fixture", "own_request", "varying_fixture", "indirect")
+APART = ("own_fixture", "own_request", "varying_fixture", "indirect", "derived_fixture", "expected_failure")
 
 
 @pytest.fixture
@@ -87,9 +103,13 @@ def test_a_table_is_one_test_that_names_each_failing_row(run):
         "skipping": "skipped",
         "skipping[3]": "skipped",
         "skipping_and_failing": "failed",
+        "returning": "failed",
+        "two_skips": "skipped",
         **{f"{name}[{size}]": "passed" for name in APART for size in (1, 2)},
     }
     assert set(re.findall(r"test_example.py::test_table\[(\d)\]", reports["table"].longreprtext)) == {"2", "4", "5"}
+    assert all(f"[{size}]" in reports["returning"].longreprtext for size in range(20))
+    assert "no Java" in reports["two_skips"].longreprtext
 
 
 @pytest.mark.second_tier

@@ -300,7 +300,6 @@ def test_monitor_of_workers_without_events(workers, others, expected, tmp_path):
 TICKS = PING.replace("on timeout u:\n        pass", "on timeout u:\n        start u").replace("t = 2s", "t = 60s")
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("ring", "drift", "expected"),
     tiered([(60_000, "0", "accepted"), (90_000, "0", "A.t long"), default(66_000, "0.1", "accepted")]),

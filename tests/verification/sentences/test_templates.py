@@ -313,7 +313,6 @@ def test_a_bad_word_is_refused_with_its_position_and_a_remedy(tmp_path, word, co
     assert refusal.value.help
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "wording",
     [
