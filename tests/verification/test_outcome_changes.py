@@ -1,4 +1,4 @@
-"""A finding is built, or its outcome replaced, only for the four reasons that the docstring of `verification` lists.
+"""A finding is built, or its outcome replaced, only at the four points that ARCHITECTURE.md lists.
 
 This finds the code that does so itself. It does not find its callers, or code that selects among findings.
 """
@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.verification.runner import verification
+from tests.support.fixtures.manual import ROOT
 
 PACKAGE = Path(dscheck.__file__).parent
 SETTERS = {"accepted", "rejected", "unknown", "doubted", "unconfirmed", "with_omissions", "TraceFinding"}
@@ -80,5 +80,6 @@ def test_reading_a_log_or_presenting_a_result_sets_no_outcome(folder):
     assert setters_in(PACKAGE / folder) == set()
 
 
-def test_the_docstring_lists_the_places():
-    assert len(re.findall(r"^\d\. ", verification.__doc__, re.MULTILINE)) == len(PLACES)
+def test_the_architecture_lists_the_places():
+    _, _, rest = (ROOT / "ARCHITECTURE.md").read_text("utf-8").partition(Path(__file__).name)
+    assert len(re.findall(r"^\d\. ", rest.partition("\n## ")[0], re.MULTILINE)) == len(PLACES)

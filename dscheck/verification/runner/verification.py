@@ -10,19 +10,8 @@ The terms are:
     guess       A choice in reading a log that no option has stated, such as which key is the node.
     pass        Reads all sources once, and decides their runs.
 
-Many functions revise a finding, each for one of four reasons. `tests/verification/test_outcome_changes.py` lists those
-of this package that build a finding or replace its outcome themselves.
-
-1. **The checks** take the events at their word. They include the rules, conformance with its retries, and what a check
-   allows for by itself: logged crashes, gaps and unread lines. One that a limit or an error has stopped is unknown.
-2. **`settle`** repeats a check on each alternative to a guess, and makes the result unknown if the outcome differs.
-   `settling` gives it the guesses about a run, and the tables of `reviews` those about one check.
-3. **Combining** picks each finding from the reading that could decide it, if a log had to be read in several: for
-   rules and for checks, by own fields and by event names, for a known system, without the times of a cached Go test, or
-   part by part. It also adds the finding `input` for a doubt that concerns a whole run.
-4. **The options** `--strict`, `--finished` and `--durations` do not pass what no check has examined.
-
-The first two act on each run while it is in memory. Diagrams are drawn then too, but get their titles last.
+ARCHITECTURE.md lists the four points at which the outcome of a finding is set or changed. The first two, the check and
+`settle`, act on each run while it is in memory. Diagrams are drawn then too, but get their titles last.
 """
 
 from collections.abc import Iterable
