@@ -38,9 +38,11 @@ _NEXT_WORD = lazy_pattern(r" ?\(?([^\W\d]+)(?![\w=])")
 
 _TIME = r"\d{4}[-/]\d\d[-/]\d\d(?:[T ](?=\d\d:))?|\d\d?:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?"
 _DURATION = rf"(?<![\w.])(?:\d+(?:\.\d+)? ?(?:{'|'.join(sorted(_UNITS, key=len, reverse=True))}))+(?!\w)"
-# In `EXPIRE 10s`, whole seconds that follow the captured word are its argument. A measured time is finer.
-_ARGUMENT = r"(?<=^ )[1-9]\d* ?(?:s|secs?|seconds?|m|mins?|minutes?|h|d)(?!\w)"
-_TIME_OR_DURATION = lazy_pattern(f"{_TIME}|(?!{_ARGUMENT}){_DURATION}")
+# In `EXPIRE k 10s` and `ttl=1m0s`, whole seconds are an argument. A measured time is finer, or is called one.
+_ARGUMENT = r"(?!0)(?:\d+ ?(?:s|secs?|seconds?|m|mins?|minutes?|h|d))+(?!\w| ago| elapsed)"
+_BEFORE_MEASURED = r"\b(?i:in|after|at|t|time|took|elapsed|latency|duration|age|uptime)[ =:]+|\("
+_TIME_OR_DURATION = lazy_pattern(f"{_TIME}|(?:{_BEFORE_MEASURED}){_DURATION}|(?!{_ARGUMENT}){_DURATION}")
+_TAG = lazy_pattern(r"\[[A-Za-z_]{2,}\]")  # the operation of `[put] x 1`
 _ASSIGNMENT = lazy_pattern(r" ?(?:[:+-]?=(?!>)|<-)")
 _BEFORE_NODE = r"(?i:node|server|replica|peer|leader|process|site|from|by|on|id)[ =:#_-]*"
 
@@ -140,7 +142,7 @@ def _begins_list(short: str, long: str) -> bool:
 def text_after_entry(match: re.Match[str], entry: str) -> str:
     """Return the rest of the line after a final `{entry}`, unless the form of the entry shows where it ends."""
     rest = match.string[match.end() :].partition("\n")[0].rstrip()
-    if _ASSIGNMENT.match(rest):  # In `"x" = 1`, the quotes end only the key.
+    if _ASSIGNMENT.match(rest) or _TAG.fullmatch(match["entry"]):  # In `"x" = 1`, the quotes end only the key.
         return rest
     if not rest or match["entry"].startswith(('"', "'", "(", "[", "{", "<")) or is_hash(entry):
         return ""

@@ -76,6 +76,28 @@ CASES = {
     "a quoted key is assigned": ('r1 applies 1: "x" = 1; r2 applies 1: "x" = 2', APPLY, "unknown part of an entry"),
     "words after quotes": ('r1 applies 1: "x" => 1 waiting; r2 applies 1: "x" => 2 waiting', APPLY, "accepted"),
     "a duration is an argument": ("r1 applies 1: TTL 10s; r2 applies 1: TTL 20s", APPLY, "unknown part of an entry"),
+    "a duration follows the key": (
+        "r1 applies 1: EXPIRE k 10s; r2 applies 1: EXPIRE k 20s",
+        APPLY,
+        "unknown part of an entry",
+    ),
+    "a duration in Go's format is an argument": (
+        "r1 applies 1: grant ttl=1m0s; r2 applies 1: grant ttl=2m0s",
+        DECIDE,
+        "unknown part of an entry",
+    ),
+    "equal arguments and other latencies": (
+        "r1 applies 1: EXPIRE k 10s in 2s; r2 applies 1: EXPIRE k 10s in 0.5s",
+        APPLY,
+        "accepted",
+    ),
+    "whole seconds that are measured": (
+        "r1 applies 1: x (1s), age=3s, sent 5s ago; r2 applies 1: x (20ms), age=4s, sent 6s ago",
+        APPLY,
+        "accepted",
+    ),
+    "an operation in brackets": ("r1 applies 1: [put] x 1; r2 applies 1: [put] x 2", APPLY, "unknown part of an entry"),
+    "equal arguments after brackets": ("r1 applies 1: [put] x in 1ms; r2 applies 1: [put] x in 2ms", APPLY, "accepted"),
     "a bare latency": ("r1 applies 1: x 3ms; r2 applies 1: x 1.5s; r3 applies 1: x 0s", APPLY, "accepted"),
     "a date is taken for the node": (
         f"{AT}1 r1 INFO applies 1: x; {AT}2 r2 INFO applies 1: x",
