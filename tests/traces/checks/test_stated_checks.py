@@ -4,6 +4,7 @@ import json
 import random
 from collections import Counter
 from fractions import Fraction
+from functools import cache
 from itertools import combinations, product
 
 import pytest
@@ -176,6 +177,60 @@ def test_no_stretch_of_one_sequence_is_rejected(seeds):
                 records += (event(node, "apply", entry=value) for value in truth[start:stop])
                 reached = max(reached, stop)
         assert outcome_of(replicated_log, records) is not REJECTED, seed
+
+
+def unnumbered_applications(chance):
+    """Return the stretches of each replica between its recoveries. Some entries are wrong."""
+    truth = chance.choice(["abcdefgh", "".join(chance.choices("xyz", k=8))])
+    replicas, reached = [], 0
+    for _ in NODES:
+        stretches = []
+        for life in range(chance.randint(1, 3)):
+            start = chance.randint(0, min(reached, len(truth) - 1)) if life else 0
+            stretch = truth[start : start + chance.randint(1, 4)]
+            reached = max(reached, start + len(stretch))
+            stretches.append("".join(chance.choice(f"{truth}!") if chance.random() < 0.08 else one for one in stretch))
+        replicas.append(stretches)
+    return replicas
+
+
+def fit_one_sequence(replicas, *, may_repeat=True):
+    """Try every order and position. A stretch begins at an entry that is known, or where its replica has stopped."""
+
+    @cache
+    def can_continue(common, progress):
+        if not may_repeat and len(set(common)) < len(common):
+            return False
+        if all(done == len(own) for own, (done, _) in zip(replicas, progress, strict=True)):
+            return True
+        for at, (done, end) in enumerate(progress):
+            for stretch in replicas[at][done : done + 1]:
+                for start in {end, *range(len(common) if done else 0)}:
+                    longer = common + stretch[len(common) - start :]
+                    further = (*progress[:at], (done + 1, start + len(stretch)), *progress[at + 1 :])
+                    if longer.startswith(stretch, start) and can_continue(longer, further):
+                        return True
+        return False
+
+    return can_continue("", ((0, 0),) * len(replicas))
+
+
+@pytest.mark.parametrize("seeds", SEEDS)
+def test_entries_without_indices_match_their_definition(seeds):
+    """A log that fits only if commands repeat may get any result: `abc|abX` is more likely a wrong replay."""
+    seen = Counter()
+    for seed in seeds:
+        replicas = unnumbered_applications(random.Random(seed))
+        records = []
+        for node, stretches in zip(NODES, replicas, strict=True):
+            for life, stretch in enumerate(stretches):
+                records += [{"node": node, "action": "recover"}] * bool(life)
+                records += (event(node, "apply", entry=value) for value in stretch)
+        outcome = outcome_of(replicated_log, records)
+        assert outcome is not ACCEPTED or fit_one_sequence(replicas), (seed, replicas)
+        assert outcome is not REJECTED or not fit_one_sequence(replicas, may_repeat=False), (seed, replicas)
+        seen[outcome] += 1
+    assert min(seen[ACCEPTED], seen[REJECTED]) >= len(seeds) // 10
 
 
 @pytest.mark.parametrize(
