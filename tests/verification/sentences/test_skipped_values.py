@@ -43,6 +43,7 @@ TERMS = ["P1 is the boss of term 1", "P1 retires", "P2 is the boss of term 2", "
 # The lines, the options, the exit code, and for an unknown result that of the suggested command.
 CASES = {
     "crossing threads": (holds(THREAD, CROSSED), LOCK, 3, 1),
+    "crossing threads of the only node": (holds(THREAD, "1+a 1+b 1-a 1-b"), LOCK, 3, 1),
     "crossing threads behind the verb": (holds(BY, CROSSED), LOCK, 3, 1),
     "crossing threads in a hole": (holds(THREAD, CROSSED), LOCK.replace("...", " {_} "), 3, 1),
     "crossing threads before the template": (holds("pool-{value} INFO P{node} {verb}", CROSSED), LOCK, 3, 1),
@@ -339,6 +340,15 @@ def test_a_search_for_crossing_keys_that_hits_its_limit_warns(tmp_path, monkeypa
 def test_the_read_line_names_the_keys_that_vary(tmp_path):
     (result,) = verified(written(tmp_path, records("1+a 1-a 2+b 2-b", "request"), "run.jsonl")).traces
     assert result.reading.endswith("unread keys: `request`")
+
+
+@pytest.mark.second_tier
+def test_the_thread_of_a_clock_is_not_listed_as_unread(tmp_path):
+    steps = [("a", "send", "m1", 1, "t1"), ("b", "recv", "m1", 2, "t1"), ("a", "send", "m2", 2, "t2")]
+    lines = [json.dumps(dict(zip(("node", "event", "msg", "lc", "who"), step, strict=True))) for step in steps]
+    log = written(tmp_path, lines, "run.jsonl")
+    readings = [verified(log, options).traces[0].reading for options in ("", "--field thread=who")]
+    assert ["unread keys: `who`" in reading for reading in readings] == [True, False]
 
 
 def test_threads_of_one_name_in_two_files_are_two_leaders(tmp_path):

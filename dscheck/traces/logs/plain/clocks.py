@@ -60,8 +60,9 @@ def recognize_clocks(survey: Survey, messages: Events | None, nodes: dict[int, s
     phrases += origin("hybrid clock", hybrids)
     rows = {row for column in (*vectors, *scalars, *hybrids) for row in column.values if row in nodes}
     sources = {"lc": scalars, "vc": vectors, "hlc": hybrids, "guessed lc": guessed}
-    if (scalars or hybrids) and not vectors:  # Only these need the thread, to show that a line was printed late.
-        rules += copied(f"other.{THREAD}", _threads(survey, nodes))
+    # Only a scalar clock needs the thread, to show that a line was printed late.
+    threads = _threads(survey, nodes) if (scalars or hybrids) and not vectors else []
+    rules += copied(f"other.{THREAD}", threads)
     receives = set(messages.rows(Meaning.RECV)) if messages else set()
     if entries:
         rules += [f"vc.{node} = {column.source}" for node, column in entries.items()]
@@ -89,6 +90,7 @@ def recognize_clocks(survey: Survey, messages: Events | None, nodes: dict[int, s
         sorted(rows),
         messages,
         sources,
+        threads=threads,
         has_native_events=has_native_kinds,
         is_native=has_native_kinds and has_native_ids and (has_native_clocks or bool(guessed)),
         is_weak=not (is_strong or is_asked),

@@ -2,7 +2,7 @@
 
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -31,6 +31,7 @@ class Topic:
         has_native_events: the readers find its roles, or its sends and receives, without a mapping.
         is_native: the readers find all of it without a mapping.
         is_weak: it rests on weak names alone, so it is only suggested.
+        threads: the column that orders late lines, if any. It is not among the `sources`, since it may be a node too.
     """
 
     check: str
@@ -43,6 +44,7 @@ class Topic:
     has_native_events: bool = False
     is_native: bool = False
     is_weak: bool = False
+    threads: Sequence[Column] = ()
 
     @property
     def has_intervals(self) -> bool:

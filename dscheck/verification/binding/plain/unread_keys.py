@@ -97,6 +97,7 @@ def varying_keys(recognition: Recognition, cited: Collection[Place]) -> list[str
     read = [*recognition.nodes.columns, *filter(None, (recognition.time, recognition.names))]
     read += (column for topic in topics for columns in topic.sources.values() for column in columns)
     read += (topic.events.column for topic in topics if topic.events)
+    read += (column for topic in topics for column in topic.threads)
     sources = {source for column in read for source in (*column.sources, *paths_in(column.source))}
     sources.add(THREAD)  # the key of a captured `{thread}`
     names = recognition.names.values if recognition.names else {}

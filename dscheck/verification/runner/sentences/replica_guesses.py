@@ -14,7 +14,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.events.stated_meanings import APPLY, DECIDE
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle_doubt
+from dscheck.traces.guesses import Alternative, Guess, GuessTopic
 from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.sentences.lines import Sample, Sampled
 from dscheck.traces.logs.sentences.names import node_keys
@@ -37,19 +37,6 @@ _START = lazy_pattern(
 # How `go test -v` and the testers of Raft courses announce a test, which builds a new cluster.
 _TEST_STARTS = (r"=== RUN ", r"Test \(\w+\): ", r"^Test: ")
 _VALUE = lazy_pattern(r"[^\s=:,()\[\]]*\d[^\s,()\[\]]*")
-_DATE_OR_TIME = lazy_pattern(r"\d{4}[-/]\d\d[-/]\d\d|\d\d:\d\d:\d\d")
-
-
-def unless_node_is_time(finding: TraceFinding, nodes: Sequence[str]) -> TraceFinding:
-    """Withhold a verdict on replicas if `{node} ...` has captured the first word of a line, which is its timestamp."""
-    stamp = next(filter(_DATE_OR_TIME.match, nodes), None)
-    if stamp is None or finding.check not in OF_REPLICAS:
-        return finding
-    if finding.check == DECIDE.check and finding.outcome is TraceOutcome.REJECTED:
-        return finding  # Two values of an index conflict at any nodes.
-    problem = f"`{{node}}` has captured `{stamp}`, which is a date or a time."
-    remedy = "Begin the template with a `{_}` for each word before the node, as in `{_} {_} {node} ...`."
-    return settle_doubt(finding, GuessTopic.NODE, FindingKind.GUESSED_NODE, Doubt(Cause.SETUP, problem, remedy))
 
 
 class ReplicaGuesses:

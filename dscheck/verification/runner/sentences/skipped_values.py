@@ -11,6 +11,7 @@ from itertools import chain, islice
 from dscheck.language.rules.template_patterns import DISCARD
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative
 from dscheck.traces.logs.meaning import word_classes as word
 from dscheck.traces.logs.meaning.vocabulary import Meaning, word_set
@@ -93,6 +94,11 @@ class SkippedValues:
             stated = remedy_of(Suggestion("none does", fields={"node": lines[0].node_key}))
             evidence = Doubt(Cause.AMBIGUOUS, problem, f"Capture it as a further `{{node}}`. {stated}", place)
             yield Alternative(evidence, only_warns="the earlier lines have no such value")
+
+    def threads_of_only_node(self, finding: TraceFinding) -> Alternatives:
+        """Yield the same for a log of one node, which has no verdict unless its threads are the nodes."""
+        if finding.kind == FindingKind.ONE_NODE:
+            yield from (one for one in self.finer_nodes(finding) if one.statement)
 
     def groups(self, finding: TraceFinding) -> Alternatives:
         """Yield a reading for each value that may name a group, if a node resigns with another than it leads with.
