@@ -359,3 +359,18 @@ def test_report_says_if_a_word_beside_declared_events_assumes_one_lock(capsys, w
     options = f"--rules roles.dsc --checks mutual-exclusion {words}"
     assert run(["verify", *files, *shlex.split(options)]) == ACCEPTED
     assert ("`{lock}`" in capsys.readouterr().out) is is_assumed
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("steps", "code"),
+    [
+        ("a grabs x; b grabs y; a frees x; b frees y", REJECTED),
+        ("a grabs x; a frees x; b grabs y; b frees y", ACCEPTED),
+    ],
+)
+def test_a_rejection_says_that_the_rule_file_has_one_lock(capsys, steps, code):
+    files = write(log(f"a wants; b wants; {steps}"))
+    options = f"--rules lock_rules.dsc --word '{{node}} wants=asks' {LOCK}"
+    assert run(["verify", *files, *shlex.split(options)]) == code
+    assert ("`{lock}`" in capsys.readouterr().out) is (code == REJECTED)

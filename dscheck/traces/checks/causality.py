@@ -630,6 +630,10 @@ def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
     previous = None if first_of_node[row] else columns.event(row - 1)
     if previous is not None and event.seq == previous.seq:
         reason = f"two events of {event.node} have sequence number {event.seq}: {previous.place} and {event.place}"
+        if not trace.has_header:
+            reason += (
+                "\nIf `seq` counts something else, such as slots, pass --mapping with a file that has `seq = null`."
+            )
         return Fault(FindingKind.DUPLICATE, reason, (witness(event), witness(previous)))
     after = "is its first" if previous is None else f"follows event {previous.seq} ({previous.place})"
     reason = (

@@ -4,7 +4,8 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from itertools import islice
+from itertools import islice, product
+from typing import NamedTuple
 
 from dscheck.base.limits import LimitReached
 from dscheck.host.interpreter import gc_paused
@@ -46,7 +47,22 @@ from dscheck.verification.inputs.limits import VerificationLimits
 from dscheck.verification.joining.preparation import with_clock_options
 
 _OF_EXCLUSION = {mutual_exclusion.CHECK: mutual_exclusion.check, single_leader.CHECK: single_leader.check}
-_SCOPES = {Meaning.ACQUIRE.value: ("lock", Subject.LOCKS), Meaning.LEADER.value: ("group", Subject.ROLES)}
+
+
+class _Scope(NamedTuple):
+    """A lock or a group. `beginning` is the field after `as` that has the `meaning`."""
+
+    name: str
+    meaning: str
+    beginning: tuple[str, str]
+    check: str
+    subject: Subject
+
+
+_SCOPES = (
+    _Scope("lock", Meaning.ACQUIRE.value, ("hold", "true"), mutual_exclusion.CHECK, Subject.LOCKS),
+    _Scope("group", Meaning.LEADER.value, ("role", "leader"), single_leader.CHECK, Subject.ROLES),
+)
 
 
 def declared_run(translated: Trace, options: VerifyOptions) -> DeclaredRun:
@@ -206,7 +222,7 @@ class Declarations:
     def combined(self, by_checks: TraceResult, by_rules: TraceResult | None) -> TraceResult:
         """Return one result for the run, which counts the events as they were declared."""
         findings = by_checks.findings
-        notes = (*self._notes, *by_checks.notes)
+        notes = (*self._notes, *_uncaptured_scopes(self._rules.templates, findings), *by_checks.notes)
         if by_rules is not None:
             findings = (*by_rules.findings, *findings)
             notes = (*notes, *by_rules.notes)
@@ -260,17 +276,23 @@ class Declarations:
         return replace(result, findings=(unknown(INPUT, FindingKind.DECLARATIONS, *self._doubts), *reviewed))
 
 
-def _uncaptured_scopes(templates: Sequence[Template]) -> Iterator[Assumption]:
-    """Say that a word which adds an event to the rule file does not read a key such as `lock=jobs` by itself."""
-    for template in templates:
-        if template.option and template.event in _SCOPES:
-            scope, subject = _SCOPES[template.event]
-            if scope not in template.exact.groupindex:
-                text = (
-                    f"All lines of {template.option} are about one {scope}: beside this rule file, a word reads only "
-                    f"its captures. If there are several, capture `{{{scope}}}`."
-                )
-                yield Assumption(AssumptionKind.IDENTITY, text, [subject])
+def _uncaptured_scopes(templates: Sequence[Template], findings: Sequence[TraceFinding]) -> Iterator[Assumption]:
+    """Say that a word does not read a key such as `lock=jobs` by itself.
+
+    If the word stands for an event whose `as` names the only lock, that is only worth saying beside a rejection.
+    """
+    rejected = {finding.check for finding in findings if finding.outcome is TraceOutcome.REJECTED}
+    for template, scope in product(templates, _SCOPES):
+        if not template.option or scope.name in template.exact.groupindex:
+            continue
+        fixed = {field.key: field.filled({}) for field in template.fields if not field.holes}
+        has_fixed_name = scope.name in fixed and scope.beginning in fixed.items()
+        if template.event == scope.meaning or (has_fixed_name and scope.check in rejected):
+            text = (
+                f"All lines of {template.option} are about one {scope.name}: beside this rule file, a word reads only "
+                f"its captures. If there are several, capture `{{{scope.name}}}`."
+            )
+            yield Assumption(AssumptionKind.IDENTITY, text, [scope.subject])
 
 
 def _remarks(
@@ -300,7 +322,6 @@ def _remarks(
         else:
             unmatched += (one for one in wordings if one in reader.unmatched)
     yield from unmatched_notes(inventory, unmatched)
-    yield from _uncaptured_scopes(rules.templates)
     assert rule_run.translator is not None
     for template in rules.templates:
         unreadable = (rule_run.translator.doubts.get((name, template.line)) for name in files)
