@@ -83,7 +83,7 @@ def after_repeating(earlier: SurvivalRow, alone: SurvivalRow, *, is_made_for_pri
     does not ask for a private network: its runs may then share a file, or need the network of the machine. Even then a
     violated rule is not forgotten, and makes the row unknown.
     """
-    worst = earlier.report.worst_run if earlier.report else None
+    worst = earlier.report.worst_run if earlier.report is not None else None
     if earlier.report is None or worst is None or alone.outcome is RowOutcome.FAILED:
         return alone
     is_violated = bool(worst.verdict.violated_rules)

@@ -107,7 +107,8 @@ def plan_further_rows(config: RunConfig, results: Sequence[SurvivalRow]) -> Iter
     kinds = known_kinds(faults)
     of_kinds = {row.name: row for row in results if row.name in kinds and row.settings.get(KINDS) == row.name}
     delay = of_kinds.get(DELAY.name)
-    if delay and delay.report and any(fault.effect for run in delay.report.runs for fault in run.faults):
+    delayed_runs = () if delay is None or delay.report is None else delay.report.runs
+    if any(fault.effect for run in delayed_runs for fault in run.faults):
         yield _long_row(DELAY.name, faults)
     survived = [kinds[name] for name, row in of_kinds.items() if row.outcome is RowOutcome.ACCEPTED]
     names = [kind.name for kind in survived if kind.end and not kind.hits_all]

@@ -62,7 +62,7 @@ def survival_as_text(report: SurvivalReport, style: Style = plain) -> str:
     lines = [style("dim", " " * width + pad("runs", _RUNS_WIDTH) + "result")]
     lines += (row_as_text(row, width, style) for row in report.rows)
     first = report.rows[0]
-    if len(report.rows) == 1 and first.report and first.report.worst_run:
+    if len(report.rows) == 1 and first.report is not None and first.report.worst_run:
         lines += ["", *details_of(first.report.worst_run, first.report, style)]
         for note in first.notes:
             if note not in first.report.worst_run.verdict.notes:
@@ -146,7 +146,7 @@ def _remarks(report: SurvivalReport) -> Iterator[tuple[str, list[_Remark]]]:
     """Yield the remarks in groups, each with its title. The last group may list what the accepted rows assume."""
     for row in report.rows:
         remarks = [_Remark("note", note) for note in row.notes]
-        worst = row.report.worst_run if row.report else None
+        worst = row.report.worst_run if row.report is not None else None
         if worst and worst.faults and worst.verdict.timing:
             remarks.append(_Remark("when", printable(worst.verdict.timing.text)))
         if row.outcome is not RowOutcome.NOT_RUN and (log := _log(row)):
@@ -162,7 +162,9 @@ def _remarks(report: SurvivalReport) -> Iterator[tuple[str, list[_Remark]]]:
 
 def _assumptions(report: SurvivalReport) -> Iterator[str]:
     """Yield the assumptions of the accepted rows with faults. One that only some rows make begins with their names."""
-    accepted = {row.name: row.report for row in report.rows[1:] if row.report and row.outcome is RowOutcome.ACCEPTED}
+    accepted = {
+        row.name: row.report for row in report.rows[1:] if row.report is not None and row.outcome is RowOutcome.ACCEPTED
+    }
     for text in dict.fromkeys(text for runs in accepted.values() for text in runs.assumptions):
         names = [name for name, runs in accepted.items() if text in runs.assumptions]
         yield text if len(names) == len(accepted) else f"{', '.join(names)}: {text}"
@@ -175,4 +177,4 @@ def _log(row: SurvivalRow) -> str:
 
 
 def _command(row: SurvivalRow) -> str:
-    return dscheck_command("run", [row.report.file], *row.report.repeat) if row.report else ""
+    return dscheck_command("run", [row.report.file], *row.report.repeat) if row.report is not None else ""
