@@ -1,6 +1,6 @@
 """Checks the logical clocks of a log that may lack messages, or whose clocks need not always tick.
 
-That is a loose trace, or any trace with `--ticks some`. For example:
+That is a plain trace, or any trace with `--ticks some`. For example:
 
     a  send m1  lc=3
     b  recv m1  lc=4
@@ -131,7 +131,10 @@ def _with_unread_sends(table: ClockTable, messages: Messages) -> _Result:
 
 
 def _by_rules(table: ClockTable, messages: Messages) -> _Result:
-    """Apply the three sets of rules to one kind of clock."""
+    """Apply the three sets of rules to one kind of clock, and return the first fault. A certain one goes first.
+
+    A fault is doubtful if the receives may show another clock than their node's, such as that of their message.
+    """
     condition = ClockCondition(table, messages)
     hybrid = condition.allow_hybrid_schemes() if table.kind is HYBRID else None
     contradiction = condition.fault()
@@ -187,8 +190,8 @@ def _assumptions(results: Sequence[_Result], messages: Messages) -> list[Assumpt
     if messages.unsent:
         sentences.append(f"{counted(messages.unsent, 'receive')} had no known send to compare with.")
     if unbounded := max(result.unbounded for result in results):
-        receives = counted_with(unbounded, "receive", "does", "do")
-        sentences.append(f"{receives} not count too much; a missing tick or line hides what the message has carried.")
+        receives = counted_with(unbounded, "receive", "was", "were")
+        sentences.append(f"{receives} not checked for counting too much, since a tick or a line is missing.")
     return [*(scheme for result in results for scheme in result.assumptions), *limitations(*sentences)]
 
 

@@ -12,11 +12,13 @@
             verify_with_recognition         plain_traces     without `--word`: looks for names like `lock_acquired`
               verify_plain_traces           plain_passes     chooses the mapping of each file
                 verify_as_bound
-              verify_as_bound               passes           has one binding verified, and its report explained
+              verify_as_bound               passes           verifies with one mapping from lines to events
                 verify_in_one_pass          one_pass         joins the files into runs, and decides and settles each
             verify_sentences                                 for a log of `dscheck run`, or clocks without messages
             with_draft                      drafts           if nothing is decided: guesses the words, and tries them
               verify_with_words
+    with_fixtures_weighed                   fixture_records  follows `verify` for a `caplog` with records of fixtures
+      verify
 
 Every way ends in `verify_in_one_pass`. ARCHITECTURE.md lists the cases in which a log takes it more than once.
 """

@@ -1,13 +1,13 @@
 """Decides which findings get a diagram. A rejection shows its core with some context, and a pass a range of events.
 
     :1  w1 acquires jobs          mutual-exclusion is rejected
-    :3  w2 acquires jobs          w1             w2
-    :6  w1 releases jobs          ◉ line 1       │
-                                  ┃░░░░░░░░░░░░░░◉ line 3
-                                  ◉ line 6       ┃
+    :2  w2 acquires jobs          w1               w2
+    :3  w1 releases jobs          ◉ acquires jobs  │                 line 1: earlier acquire
+                                  │                ◉ acquires jobs   line 2: while the other holds it
+                                  ◉ releases jobs  │                 line 3: not released before
 
 `scenes` selects the events, `spacetime` draws them, and `titles` states the outcome. The entries of replicas are drawn
-by index instead, in `replicas`.
+by index instead, in `replicas`. A check of a history brings its own *timelines*, which have a bar for each operation.
 """
 
 from collections.abc import Mapping, Sequence
@@ -32,7 +32,7 @@ from dscheck.verification.deciding.drawing.spacetime import diagram_of
 from dscheck.verification.deciding.drawing.titles import Shown, Title, title_of
 
 _OF_EXCLUSION = (single_leader.CHECK, mutual_exclusion.CHECK)
-# The kinds of the rejections that `reviewed_exclusion` withholds.
+# The kinds of the overlaps that are unknown, because the first holder may have been killed.
 _MAY_BE_KILLED = (FindingKind.SILENT_LEADER, FindingKind.UNKNOWN_NODE)
 
 
@@ -96,11 +96,12 @@ def _is_of_replicas(finding: TraceFinding) -> bool:
 
 def _with_entries(result: TraceResult, trace: Trace, options: VerifyOptions, line: int) -> TraceResult:
     """Give each finding about replicas its entries: those that leave it undecided, or else those from a line on."""
+    has_chosen_line = line > 1  # Without --draw-from, it is 1.
     findings = list(result.findings)
     for at, finding in enumerate(findings):
         if finding.outcome is TraceOutcome.NOT_ASKED or not _is_of_replicas(finding):
             continue
-        doubted = replicas.around_violation(trace, finding, options) if line <= 1 else None
+        doubted = None if has_chosen_line else replicas.around_violation(trace, finding, options)
         if entries := doubted or replicas.from_line(trace, finding, options, line):
             title = title_of(Shown.VIOLATION if doubted else Shown.OVERVIEW, entries.extent, finding, result.outcome)
             findings[at] = replace(finding, diagram=replace(entries.diagram, title=title))
@@ -108,7 +109,11 @@ def _with_entries(result: TraceResult, trace: Trace, options: VerifyOptions, lin
 
 
 def _with_overview(result: TraceResult, trace: Trace, line: int) -> TraceResult:
-    """Attach a diagram of the events from a line onwards to one finding of a trace that is not rejected."""
+    """Attach a diagram of the events from a line onwards to one finding of a trace that is not rejected.
+
+    One is enough, since all findings have the same events. The title states the outcome of its *bearer*, so that is
+    a finding with the outcome of the whole trace. If only replicas were checked, their entries are drawn already.
+    """
     undrawn = [one for one in result.findings if not (_is_of_replicas(one) and one.diagram)]
     has_only_entries = len(undrawn) < len(result.findings) and all(
         one.outcome is TraceOutcome.NOT_ASKED for one in undrawn
