@@ -11,7 +11,7 @@ Each receive is paired with its send once, in `Messages`. Each kind of clock the
 which the later ones rely on the earlier:
 
 1. `clock_condition`: no clock goes back, and none is behind a send that it has received.
-2. `standing_clocks`: a clock ticks where its scheme says so.
+2. `standing_clocks`: a clock ticks where its scheme says so. A hybrid one also stays near its timestamp.
 3. `exact_merges`: a vector counts no more than its node has received.
 
 What a correct program could have logged gives at most a warning. So lines that show the timestamp of a message are

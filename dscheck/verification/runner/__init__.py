@@ -1,6 +1,6 @@
 """Leads the sources through the stages. Each function below calls those that are indented under it.
 
-    verify                                  verification     the entry point, and the terms
+    verify                                  verification     the entry point, and a glossary
       verify_with_shared_options            shared_options   twice if `--lease` fits only some of the runs
         verify_with_escapes                 unclear_escapes  twice if `#011` in a syslog may be a number
           verify_with_sentences             sentence_logs    takes one of the next two ways

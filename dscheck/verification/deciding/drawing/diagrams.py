@@ -8,6 +8,7 @@
 
 `scenes` selects the events, `spacetime` draws them, and `titles` states the outcome. The entries of replicas are drawn
 by index instead, in `replicas`. A check of a history brings its own *timelines*, which have a bar for each operation.
+If a later review changes an outcome, the titles are corrected here too.
 """
 
 from collections.abc import Mapping, Sequence
