@@ -134,7 +134,7 @@ def survival_as_html(report: SurvivalReport) -> str:
             parts.append(f"<dt>{key}</dt><dd>{element('code' if is_literal else 'span', {}, escaped(text))}</dd>\n")
         parts.append("</dl>\n")
         runs = rows[title].report if title in rows else None
-        if runs and runs.worst_run:
+        if runs is not None and runs.worst_run:
             details = escaped("\n".join(details_of(runs.worst_run, runs)))
             parts.append(f'<details><summary>report</summary><pre class="scrolled">{details}</pre></details>\n')
     style = Path(__file__).with_name("sweep.css").read_text("utf-8")
@@ -153,7 +153,7 @@ def _remarks(report: SurvivalReport) -> Iterator[tuple[str, list[_Remark]]]:
             remarks += [_Remark("log", log, is_literal=True), _Remark("repeat", _command(row), is_literal=True)]
         if remarks:
             yield row.name, remarks
-    runs = [run for row in report.rows if row.report for run in row.report.runs]
+    runs = [run for row in report.rows if row.report is not None for run in row.report.runs]
     if notes := list(dict.fromkeys(run.time_note for run in runs if run.time_note)):
         yield "time", [_Remark("note", note) for note in notes[:_MAX_TIME_NOTES]]
     if assumptions := list(_assumptions(report)):
