@@ -374,3 +374,13 @@ def test_a_rejection_says_that_the_rule_file_has_one_lock(capsys, steps, code):
     options = f"--rules lock_rules.dsc --word '{{node}} wants=asks' {LOCK}"
     assert run(["verify", *files, *shlex.split(options)]) == code
     assert ("`{lock}`" in capsys.readouterr().out) is (code == REJECTED)
+
+
+@pytest.mark.second_tier
+def test_the_remedy_for_a_capture_that_the_event_lacks_works(capsys):
+    files = write(log("a wants; a grabs in term 1; a frees; b wants; b grabs in term 2; b frees"))
+    options = "--rules lock_rules.dsc --word '{node} wants=asks' --word '{node} frees=release' --word"
+    command = ["verify", *files, *shlex.split(options)]
+    assert run([*command, "{node} grabs in term {term}=acquire"]) == REFUSED
+    assert "`{_}`" in capsys.readouterr().err
+    assert run([*command, "{node} grabs in term {_}=acquire"]) == ACCEPTED
