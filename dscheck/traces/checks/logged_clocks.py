@@ -1,6 +1,6 @@
 """Checks the logical clocks of a log that may lack messages, or whose clocks need not always tick.
 
-That is a plain trace, or any trace with `--ticks some`. For example:
+That is a plain trace, or a clock that stands still under `--ticks some`. In a plain trace, for example:
 
     a  send m1  lc=3
     b  recv m1  lc=4

@@ -19,8 +19,10 @@ means the guard for the vote's common fields, with any senders. Removing a messa
 count or fairness obligation, so even liveness is preserved. To see that, consider all that reads a mailbox:
 
 - A handler has no step with the message, with or without the removal. `silence` and `quiet` evaluate the same guards.
-- Sends, crashes, cuts and heals treat each message separately, and no set that keeps it depends on one that loses it.
-- The default `final`, and the discarding of messages to a crashed process, read the due set. That one then keeps it.
+- The message may stay in some of the sets. Sends, crashes, cuts and heals treat each message separately, and never
+  compute those sets from the reduced ones.
+- The default `final`, and the discarding of messages to a crashed process, read the due set. If the check has either,
+  nothing is removed from that set.
 - The test whether a retransmission has an effect asks whether the message is new. See `resend_invariants`.
 
 **It is idle**: handlers accept it, but change, count and record nothing. Its delivery is then a self-loop, and omitting
