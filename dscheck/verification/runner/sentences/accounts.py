@@ -107,6 +107,11 @@ class Account:
         self.counts = sum((log.counts for log in logs), Counter[str]())
         self.nodes = list(dict.fromkeys(node for file in self._files.values() for node in file.nodes))
 
+    def has_distinct_leaders(self) -> bool:
+        """Return whether each line that means `leader` names another node."""
+        lines = sum(self.counts[word.text] for word in self._words if word.meaning is Meaning.LEADER)
+        return lines == len({node for file in self._files.values() for node in file.holders[Meaning.LEADER]})
+
     def described(self, result: TraceResult, skipped: tuple[Sequence[str], Sequence[str]] = ((), ())) -> TraceResult:
         """Return the result on some rewritten files as one on the logs themselves.
 
