@@ -38,11 +38,15 @@ _NEXT_WORD = lazy_pattern(r" ?\(?([^\W\d]+)(?![\w=])")
 
 _TIME = r"\d{4}[-/]\d\d[-/]\d\d(?:[T ](?=\d\d:))?|\d\d?:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?"
 _DURATION = rf"(?<![\w.])(?:\d+(?:\.\d+)? ?(?:{'|'.join(sorted(_UNITS, key=len, reverse=True))}))+(?!\w)"
-# In `EXPIRE k 10s` and `ttl=1m0s`, whole seconds are an argument. A measured time is finer, or is called one.
-_ARGUMENT = r"(?!0)(?:\d+ ?(?:s|secs?|seconds?|m|mins?|minutes?|h|d))+(?!\w| ago| elapsed)"
-_BEFORE_MEASURED = r"\b(?i:in|after|at|t|time|took|elapsed|latency|duration|age|uptime)[ =:]+|\("
-_TIME_OR_DURATION = lazy_pattern(f"{_TIME}|(?:{_BEFORE_MEASURED}){_DURATION}|(?!{_ARGUMENT}){_DURATION}")
-_TAG = lazy_pattern(r"\[[A-Za-z_]{2,}\]")  # the operation of `[put] x 1`
+# A duration was measured if the line says so, as in `took 1m 3s`, `"elapsed_time": "1s"` or `(1s)`.
+_NAMES_OF_MEASURED = "in|after|at|time|took|taken|cost|elapsed|latency|lag|dur|duration|age|uptime"
+_BEFORE_MEASURED = rf"""(?<![A-Za-z-])(?i:(?:{_NAMES_OF_MEASURED})["' =:]+|t=)|[(\[]"""
+_MEASURED = rf"(?:{_BEFORE_MEASURED}){_DURATION}(?: {_DURATION})*|{_DURATION} (?:ago|elapsed)"
+# Otherwise whole seconds are an argument, as in `SLEEP k 10s`, and a finer duration was measured.
+_WHOLE_SECONDS = r"(?!0)(?:\d+ ?(?:s|secs?|seconds?|m|mins?|minutes?|h|d))+(?!\w)"
+_LIFETIME = rf"""(?i:ttl|expir[a-z]*(?: in| after)?|timeout)["' =:]+{_DURATION}"""  # an argument in any unit
+_TIME_OR_DURATION = lazy_pattern(f"(?P<kept>{_LIFETIME})|{_TIME}|{_MEASURED}|(?!{_WHOLE_SECONDS}){_DURATION}")
+_TAG = lazy_pattern(r"\[[A-Za-z_][A-Za-z_.-]+\]")  # the operation of `[put] x 1`
 _ASSIGNMENT = lazy_pattern(r" ?(?:[:+-]?=(?!>)|<-)")
 _BEFORE_NODE = r"(?i:node|server|replica|peer|leader|process|site|from|by|on|id)[ =:#_-]*"
 
@@ -144,6 +148,8 @@ def text_after_entry(match: re.Match[str], entry: str) -> str:
     rest = match.string[match.end() :].partition("\n")[0].rstrip()
     if _ASSIGNMENT.match(rest) or _TAG.fullmatch(match["entry"]):  # In `"x" = 1`, the quotes end only the key.
         return rest
+    if match["entry"].startswith('"') and rest.startswith(' "'):  # Redis quotes each word: `"SET" "x" "1"`
+        return rest
     if not rest or match["entry"].startswith(('"', "'", "(", "[", "{", "<")) or is_hash(entry):
         return ""
     return rest
@@ -168,7 +174,7 @@ class IncidentalText:
 
     def removed_from(self, text: str) -> str:
         """Return the text with a placeholder for each of those, and without final punctuation."""
-        text = self._names.sub("*", _TIME_OR_DURATION.sub("*", text))
+        text = self._names.sub("*", _TIME_OR_DURATION.sub(lambda found: found["kept"] or "*", text))
         return re.sub(r"\s+", " ", text.rstrip(".!,; "))
 
 
