@@ -162,7 +162,10 @@ def kept_results(commit: str, folder: Path) -> Path:
 
 
 def save_inputs_of_tests(folder: Path, for_pytest: Sequence[str]) -> None:
-    """Run the tests with the plugin that saves what they verify."""
+    """Run the tests with the plugin that saves what they verify.
+
+    Failures are ignored. Some tests that start pytest themselves fail here, since their folders are in this project.
+    """
     pytest = [sys.executable, "-m", "pytest", "-q", "--tb=no", "-m", "not slow", "-o", f"testpaths={' '.join(TESTS)}"]
     plugin = ["-p", "tests.support.fixtures.trace_inputs", f"--save-inputs={folder / 'inputs'}"]
     # A trace may name its spec by an absolute path, and pytest deletes its own folders after three further runs.
