@@ -1,6 +1,10 @@
 """What `scripts/compare_verdicts.py` counts as a difference between two reports."""
 
+import json
+import os
 import runpy
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -63,3 +67,16 @@ def test_a_lost_key_may_have_a_reason():
     reasons = [SCRIPT["Reason"]("test", "lost *.warnings", "It was not blind.")]
     differences = SCRIPT["differences_of"](result(warnings=[], remedy=""), result(), "test", reasons, is_exact=False)
     assert differences == {"changed: lost keys: It was not blind.", "LOST KEY: .checks[delivery].remedy"}
+
+
+@pytest.mark.second_tier
+def test_inputs_of_the_command_are_saved_although_a_conftest_imports_it(tmp_path):
+    (tmp_path / "pytest.ini").touch()
+    (tmp_path / "conftest.py").write_text("import dscheck.cli.verify\n", "utf-8")
+    (tmp_path / "a.log").write_text("a grabs\nb grabs\n", "utf-8")
+    test = "from dscheck.cli.commands import run\ndef test(): run(['verify', 'a.log', '--word=grabs=acquire'])\n"
+    (tmp_path / "test_a.py").write_text(test, "utf-8")
+    command = [sys.executable, "-m", "pytest", "-p", "tests.support.fixtures.trace_inputs", "--save-inputs=saved"]
+    subprocess.run(command, cwd=tmp_path, env={**os.environ, "PYTHONPATH": str(SCRIPT["ROOT"])}, check=True)
+    calls = [json.loads(path.read_text("utf-8")) for path in tmp_path.glob("saved/*/call.json")]
+    assert any("words" in call["options"] for call in calls)
