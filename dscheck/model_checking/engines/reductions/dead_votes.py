@@ -27,8 +27,8 @@ count or fairness obligation, so even liveness is preserved. To see that, consid
 
 **It is idle**: handlers accept it, but change, count and record nothing. Its delivery is then a self-loop, and omitting
 that needs the conditions of `dead_messages`. This applies only to a mailbox without a due set, since a delivery would
-change that set. A check of deadlock or `quiet` has a due set for every handler that can run twice, and so is not
-affected.
+change that set. A check of deadlock or `quiet` therefore omits no step. There, a mailbox lacks a due set only if its
+handler runs at most once, and such a handler is not idle, since it changes the state so that it cannot run again.
 
 Byzantine messages are not stored at all. `signed(Vote(0), A)` reads a record of signatures, which is no part of a
 mailbox, and so stays true after the removal.
