@@ -25,7 +25,7 @@ def contested_claims(trace: Trace, nodes: Collection[str]) -> Iterator[tuple[int
     """
     events = packed(trace.events)
     order = columns_of(trace).index
-    is_claim = at_nodes(events, nodes) & (events.marks("role") | events.marks("holds"))
+    is_claim = at_nodes(events, frozenset(nodes)) & (events.marks("role") | events.marks("holds"))
     claims = order[is_claim[order]]
     columns = (events.column_at(name, claims) for name in ("node", "role", "term", "lock", "holds"))
     leading_roles = {role for role in events.distinct("role") if role is not None and is_leader(role) is not False}
