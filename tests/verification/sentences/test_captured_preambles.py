@@ -56,11 +56,7 @@ CASES = {
         "--word '{node} ... sees {leader} in term {term}=leader'",
         "accepted",
     ),
-    "the level is joined to the node": (
-        "1 INFO db took 1; 2 INFO db took 2",
-        FENCED.replace("...", "{node}"),
-        "accepted",
-    ),
+    "the time is joined to the node": ("1 db took 2; 2 db took 1", FENCED.replace("...", "{node}"), GUESSED),
     "a node agrees only with itself": (
         "1 a INFO chose x; 2 a INFO chose x",
         "--word '{node} ... chose {entry}=decide'",

@@ -71,9 +71,8 @@ def holds_at_any_nodes(finding: TraceFinding, *, has_distinct_leaders: bool, has
 
 
 def _rests_on_node(word: Word) -> bool:
-    """Return whether one capture of `{node}` alone says whom the lines of a word are about."""
-    is_joined = any(part.startswith("node") for part in word.further_parts)
-    return word.captures("node") and word.meaning is not Meaning.IGNORE and not (is_joined or word.captures("leader"))
+    """Return whether `{node}` says whom the lines of a word are about."""
+    return word.captures("node") and word.meaning is not Meaning.IGNORE and not word.captures("leader")
 
 
 def _is_level(name: str) -> bool:
