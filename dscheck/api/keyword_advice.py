@@ -19,6 +19,7 @@ from dscheck.base.options import HISTORIES, REDUCTIONS, SEARCHES, STORES
 from dscheck.host.terminal import split_command
 from dscheck.report.text.traces_as_text import NO_CHECK, traces_as_text
 from dscheck.traces.checks import NAMES as CHECK_NAMES
+from dscheck.traces.doubt_names import DOUBT_NAMES
 from dscheck.traces.events.event import OrderKind
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.histories.models.catalogue import MODELS
@@ -35,7 +36,7 @@ SWITCHES = frozenset(
     "--skip-unmatched --merge --separate --syslog-escapes --no-syslog-escapes".split()
 )
 _TABLES = frozenset({"--word", "--field", "--node", "--set"})
-_LISTS = frozenset({"--hidden", "--ignore", "--ignore-result", "--delivery", "--checks"})
+_LISTS = frozenset({"--hidden", "--ignore", "--ignore-result", "--delivery", "--checks", "--assume"})
 _OTHER_VALUES = frozenset(
     "--spec --check --rules --model --isolation --workload --initial --skew --drift-ppm --delay-min --delay-max "  # noqa: SIM905
     "--lease --could-precede --slack --from --mapping --pattern --order --time-zone --year --time-unit --delimiter "
@@ -121,6 +122,7 @@ def _is_value(flag: str, word: str) -> bool:
 def _choices(flag: str) -> Container[str]:
     """Return the values of a flag that look like words of a sentence."""
     choices: dict[str, Iterable[str]] = {
+        "--assume": DOUBT_NAMES,
         "--checks": CHECK_NAMES,
         "--delivery": ("fifo", "causal", "lossless", "duplicates"),
         "--from": (reader.name for reader in READERS),

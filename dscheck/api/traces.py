@@ -216,6 +216,7 @@ def verify(
     delay_max: Duration | None = None,
     lease: Duration | None = None,
     could_precede: tuple[str, str] | None = None,
+    assume: str | Iterable[str] = (),
     strict: bool = False,
     timeout: float | None = None,
     max_memory: int | None = None,
@@ -291,7 +292,8 @@ def verify(
         lease: the maximum time for which a lock is held.
         could_precede: check whether the first of two events can have preceded the second. Each is `:LINE`,
             `NODE#NUMBER` or a unique action. Other checks then run only if `checks` names them.
-        strict: make an acceptance unknown if it has a warning, which says that a violation could not have been seen.
+        assume: the names of doubts, as an unknown result prints them, to turn into assumptions.
+        strict: make an acceptance unknown if it has a warning.
         timeout: seconds for the whole call, including reading. Checks that are undecided by then are unknown.
         max_memory: bytes of resident memory of this process; None for three quarters of the machine's memory.
         draw_from: also draw traces that are not rejected, starting at this line.
@@ -358,6 +360,7 @@ def verify(
         delay_max=delay_max,
         lease=lease,
         could_precede=could_precede,
+        assumed=names_in(assume),
         strict=strict,
         timeout=timeout,
         max_memory=max_memory,

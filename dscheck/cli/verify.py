@@ -147,7 +147,13 @@ _CHECK_OPTIONS = (
         metavar="EVENT EVENT",
         help="Only check whether the first event can precede the second. An event is :LINE, NODE#NUMBER or its action.",
     ),
-    click.option("--strict", is_flag=True, help="Report an acceptance that has a warning as unknown. Use this in CI."),
+    click.option(
+        "--assume",
+        multiple=True,
+        metavar="DOUBT",
+        help="Turn the doubt with this name, which an unknown result prints, into an assumption.",
+    ),
+    click.option("--strict", is_flag=True, help="Report an acceptance that has a warning as unknown."),
 )
 _RUN_OPTIONS = (
     click.option("--gaps", is_flag=True, help="Events may be missing anywhere, as in a sampled log."),
@@ -197,7 +203,7 @@ _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
         "--timeout": "Limits",
         "--format": "Output",
     },
-    common=("--checks", "--field", "--word", "--rules", "--spec", "--skew", "--strict", "--output"),
+    common=("--checks", "--field", "--word", "--rules", "--spec", "--skew", "--assume", "--output"),
     synopsis="""
         TRACE is a file or a directory of JSON, CSV or key=value records. Events such as lock_acquired and
         became_leader, and Lamport or vector clocks, are recognized without options. The check for happens-before is
@@ -322,6 +328,7 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         finished=flags["finished"],
         check_durations=flags["durations"],
         slack=flags["slack"],
+        assumed=tuple(name.strip() for names in flags["assume"] for name in names.split(",")),
         strict=flags["strict"],
         ticks=flags["ticks"],
         strict_null=flags["strict_null"],

@@ -552,7 +552,16 @@ def _validate_steps(
     assumptions += limitations(*_unchecked(system))
     tested = f"{counted(len(grouped.steps), 'step')} of {system.protocol}: {', '.join(compared)}"
     of_search = (one for one in finding.assumptions if isinstance(one, Assumption))
-    return accepted(NAME, tested, *of_search, *assumptions, counts=finding.counts, data=data, warnings=finding.warnings)
+    return accepted(
+        NAME,
+        tested,
+        *of_search,
+        *assumptions,
+        counts=finding.counts,
+        data=data,
+        warnings=finding.warnings,
+        doubts=finding.doubts,
+    )
 
 
 def _time_settings(problem: _Problem, grouped: GroupedSteps, moves: Moves) -> TimeSettings | None:

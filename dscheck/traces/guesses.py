@@ -16,6 +16,8 @@ from enum import StrEnum
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, doubted, unconfirmed, warned
 from dscheck.traces.finding_kinds import FindingKind
 
@@ -50,6 +52,8 @@ class Alternative(NamedTuple, Generic[R_co]):
         conflicts: the kinds of finding that contradict the verdict, whatever their outcome.
         tolerated: the kinds of finding that do not contradict it, whatever their outcome.
         is_stricter: if both readings are rejected, this one has the more certain witnesses.
+        name: the doubt that an acceptance gets if this reading contradicts it. The evidence of a named alternative is
+            common in healthy logs, so the user can assume it away, and it never withholds a rejection.
         only_warns: the reason why an acceptance stands with a warning, although this reading contradicts it.
     """
 
@@ -60,6 +64,7 @@ class Alternative(NamedTuple, Generic[R_co]):
     conflicts: Collection[str] = ()
     tolerated: Collection[str] = ()
     is_stricter: bool = False
+    name: DoubtName | None = None
     only_warns: str = ""
 
 
@@ -96,13 +101,15 @@ def settle(finding: TraceFinding, guesses: Iterable[Guess[R_co]], check: Callabl
         for alternative in guess.alternatives(finding):
             if finding.outcome not in VERDICTS:
                 return Settled(finding, alternative.statement)
-            is_exempt = bool(alternative.only_warns)
+            is_exempt = bool(alternative.only_warns or alternative.name)
             if is_exempt and finding.outcome is TraceOutcome.REJECTED:
                 continue
             other = None if alternative.reading is None else check(alternative.reading)
             if other is not None and not _contradicts(other, finding, alternative):
                 if alternative.is_stricter and other.outcome is finding.outcome is TraceOutcome.REJECTED:
                     finding = other
+            elif alternative.name:
+                finding = with_doubts(finding, _doubt(alternative.name, guess, alternative))
             elif is_exempt:
                 finding = warned(finding, _warning(guess, alternative))
             else:
@@ -121,6 +128,14 @@ def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Altern
     if has_nothing_to_compare and verdict.outcome is TraceOutcome.ACCEPTED:
         return False  # Such a reading has no violation either.
     return alternative.must_decide
+
+
+def _doubt(name: DoubtName, guess: Guess[R_co], alternative: Alternative[R_co]) -> Omission:
+    evidence = alternative.evidence
+    if alternative.reading is None:
+        return named_doubt(name, guess.kind, evidence.cause, evidence.problem, evidence.remedy, evidence.place)
+    seen = f"{evidence.problem} The result depends on that."
+    return named_doubt(name, FindingKind.OTHER_READING, evidence.cause, seen, evidence.remedy, evidence.place)
 
 
 def _warning(guess: Guess[R_co], alternative: Alternative[R_co]) -> Omission:

@@ -41,7 +41,6 @@ PLACES = {
     },
     "options": {
         "deciding/unexamined_options.py": {
-            "unless_warned",
             "unless_end_is_unexamined",
             "unless_time_is_unexamined",
             "unless_meaning_is_unexamined",

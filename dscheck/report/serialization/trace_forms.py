@@ -79,12 +79,12 @@ FORMS: Mapping[type, Form] = {
     ),
     Judged: Form(inlined="finding"),
     TraceFinding: Form(
-        absent="diagram evidence timelines unconditional cause place remedy assumptions warnings statement why",
+        absent="diagram evidence timelines unconditional cause place remedy assumptions warnings statement why doubts",
         hidden="excerpt _working",
         keys={"check": "name"},
         read=_read_finding,
     ),
-    Omission: Form(absent="cause place"),
+    Omission: Form(absent="cause place name"),
     Witness: Form(inlined="place", absent="quote operation offset position", hidden="node"),
     Unreadable: Form(absent="is_fault column command"),
 }

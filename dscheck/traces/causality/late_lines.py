@@ -43,7 +43,7 @@ def unless_printed_late(finding: TraceFinding, trace: Trace, check: Callable[[Tr
     if _repeats_a_clock(ClockTable(ordered, table.kind), table.node[late]):
         return finding
     in_order = check(ordered)
-    if in_order.outcome is not TraceOutcome.ACCEPTED or in_order.warnings:
+    if in_order.outcome is not TraceOutcome.ACCEPTED or in_order.warnings or in_order.doubts:
         return finding
     threads = list(map(_thread_in, (table.events.restored() or table.events).column("other")))
     if not table.is_scalar or _rises_in_each_thread(table, threads):

@@ -59,6 +59,7 @@ from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders,
 from dscheck.traces.causality.versions.operations import paired_operations
 from dscheck.traces.causality.versions.records import VERSION_FIELDS, unknown_functions
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
+from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS, with_clocks
 from dscheck.traces.events.event import Event, Place, Trace
@@ -154,7 +155,7 @@ def _with_some_ticks(trace: Trace, standing: list[str]) -> TraceFinding:
     if of_clocks.outcome is TraceOutcome.UNKNOWN:
         return of_clocks
     assumptions = (text for text in rest.assumptions if isinstance(text, Assumption))
-    return warned(assuming(of_clocks, *assumptions), *rest.warnings)
+    return warned(with_doubts(assuming(of_clocks, *assumptions), *rest.doubts), *rest.warnings)
 
 
 def _with_every_tick(trace: Trace) -> TraceFinding:

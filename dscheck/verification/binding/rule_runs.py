@@ -24,7 +24,7 @@ from dscheck.traces.logs.templates.reader import RuleReader
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.rules.checker import RuleChecker
 from dscheck.traces.rules.doubting.event_inventory import EventInventory
-from dscheck.traces.rules.evaluating.levels import with_traceback_warning
+from dscheck.traces.rules.evaluating.levels import with_traceback_doubt
 from dscheck.traces.rules.log_facts import facts_of
 from dscheck.traces.verdict import TemplateUse, TraceReport, TraceResult
 from dscheck.verification.binding.declared.fields import read_rule_file
@@ -313,14 +313,12 @@ class RuleRun:
         notes = (*self._notes(inventory), *result.notes)
         return replace(result, reading=reading, notes=notes, templates=template_uses(self.rules, inventory.counts))
 
-    def with_traceback_warnings(self, result: TraceResult, trace: Trace) -> TraceResult:
-        """Warn of an uncaught exception in a run, for each rule that should have seen it."""
+    def with_traceback_doubts(self, result: TraceResult, trace: Trace) -> TraceResult:
+        """Doubt each rule that should have seen an uncaught exception in a run."""
         place = self.reader.uncaught_exception(trace, result.file)
         if place is None:
             return result
-        findings = (
-            with_traceback_warning(one, self.rules, place) if is_of_rule(one) else one for one in result.findings
-        )
+        findings = (with_traceback_doubt(one, self.rules, place) if is_of_rule(one) else one for one in result.findings)
         return replace(result, findings=tuple(findings))
 
     def with_override_warnings(self, result: TraceResult) -> TraceResult:

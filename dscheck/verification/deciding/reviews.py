@@ -45,7 +45,6 @@ from dscheck.verification.deciding.run_cases import RunCase
 from dscheck.verification.deciding.unexamined_options import (
     unless_end_is_unexamined,
     unless_time_is_unexamined,
-    unless_warned,
 )
 from dscheck.verification.inputs.validation import with_misspelled_keys
 
@@ -197,8 +196,8 @@ OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
 OF_A_RUN: Table[RunCase] = (
     # The lines may have been merged from several pipes, although their order is declared total.
     JointReview("false order", unless_order_is_false),
-    # A rule on the levels of lines cannot see a traceback. An acceptance gets a warning.
-    _with_rule_file("uncaught exception", lambda result, rules, trace: rules.with_traceback_warnings(result, trace)),
+    # A rule on the levels of lines cannot see a traceback.
+    _with_rule_file("uncaught exception", lambda result, rules, trace: rules.with_traceback_doubts(result, trace)),
     # A typo in an optional template hides its lines from every check. An acceptance gets a warning.
     _with_rule_file("mistyped templates", lambda result, rules, trace: rules.with_typo_warnings(result, trace)),
     # A `--set` under a wrong name leaves a demand switched off. An acceptance gets a warning.
@@ -219,7 +218,6 @@ OF_A_RUN: Table[RunCase] = (
 OF_A_REPORT: Table[VerifyOptions] = (
     JointReview("--finished", unless_end_is_unexamined),
     JointReview("--durations", unless_time_is_unexamined),
-    JointReview("--strict", unless_warned),
 )
 
 

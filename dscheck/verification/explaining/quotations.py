@@ -84,7 +84,8 @@ def _with_quoted_warnings(
         if place is not None and (line := _without_time(entries[place]) if place in entries else rows.get(place)):
             quoted = replace(warning, reason=f"{warning.reason} The line is `{masked(_shortened(line, ()))}`.")
             warnings = tuple(quoted if one is warning else one for one in finding.warnings)
-            finding = replace(finding, reason=finding.reason.replace(warning.reason, quoted.reason), warnings=warnings)
+            doubts = tuple(quoted if one is warning else one for one in finding.doubts)
+            finding = replace(finding, warnings=warnings, doubts=doubts)
     return finding
 
 

@@ -12,6 +12,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import NAMES
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.doubt_names import DOUBT_NAMES
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.events.event import ORDERS, Place, Trace
@@ -68,6 +69,10 @@ def require_valid_options(options: VerifyOptions) -> None:
     order = options.reading.order
     if order is not None and order not in ORDERS:
         raise WrongQuestion(f"`{order}` is not an order of the lines", _suggestion(order, ORDERS))
+    for name in options.assumed:
+        if name not in DOUBT_NAMES:
+            remedy = hint(str(name), DOUBT_NAMES, "use the name that the unknown result prints")
+            raise WrongQuestion(f"`{name}` is not the name of a doubt", remedy)
     if (wanted := expected("drift_ppm", options.drift_ppm)) is not None:
         raise WrongQuestion(f"the drift is {options.drift_ppm!r} ppm", f"it must be an integer, {wanted}")
     context: object = options.context  # A program can pass anything.

@@ -5,8 +5,11 @@ from typing import NamedTuple
 
 from dscheck.base.level_names import level_named
 from dscheck.language.rules.terms import ALL_LINES, Field, Operation, RuleFile, Term, Value, terms_of
+from dscheck.traces.account import Cause
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.event import Place
-from dscheck.traces.finding import Omission, TraceFinding, warned
+from dscheck.traces.finding import TraceFinding
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.templates.needs import may_mean_lines
 
@@ -40,8 +43,8 @@ def level_test(term: Term) -> LevelTest | None:
     return None
 
 
-def with_traceback_warning(finding: TraceFinding, rules: RuleFile, place: Place) -> TraceFinding:
-    """Warn that a rule on the levels of all lines cannot see the uncaught exception at `place`."""
+def with_traceback_doubt(finding: TraceFinding, rules: RuleFile, place: Place) -> TraceFinding:
+    """Doubt a rule on the levels of all lines, which cannot see the uncaught exception at `place`."""
     tests_all_lines = any(
         test.field.variable.over == ALL_LINES or may_mean_lines(claim, rules)
         for claim in rules.rules[finding.check]
@@ -51,7 +54,8 @@ def with_traceback_warning(finding: TraceFinding, rules: RuleFile, place: Place)
         return finding
     reason = f"The traceback at {place} looks like an uncaught exception, but has the level of the line before it."
     remedy = "Log such exceptions as errors in `sys.excepthook`. If that line has logged it, pass --skip-unmatched."
-    return warned(finding, Omission(FindingKind.UNCAUGHT_EXCEPTION, reason, remedy, place=place))
+    kind = FindingKind.UNCAUGHT_EXCEPTION
+    return with_doubts(finding, named_doubt(DoubtName.UNCAUGHT_EXCEPTION, kind, Cause.AMBIGUOUS, reason, remedy, place))
 
 
 def possible_scales(numbers: set[str], keys: set[str]) -> list[Scale]:

@@ -81,6 +81,7 @@ def command_for(suggestion: Suggestion, files: Sequence[str], given: VerifyOptio
         "gaps": options.gaps,
         "complete": options.complete,
         "finished": options.finished,
+        "assume": ",".join(options.assumed),
         "strict": options.strict,
         "timeout": options.timeout,
     }

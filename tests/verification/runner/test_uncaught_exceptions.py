@@ -1,4 +1,4 @@
-"""A check that could not have seen a violation warns in every output, and is unknown with `strict`."""
+"""A rule on the levels of lines cannot see an uncaught exception, so its acceptance is in doubt."""
 
 import json
 from pathlib import Path
@@ -9,7 +9,7 @@ from dscheck.cli.defaults import defaults_for
 from dscheck.cli.verify import verify
 from dscheck.report.formats import render_report
 from dscheck.report.text.status import TextOptions
-from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
+from dscheck.report.text.traces_as_text import traces_as_text
 from tests.support.fixtures.crashed_job import CALM, INFO, UNCAUGHT, traceback, verified
 
 CHAINED = "\nDuring handling of the above exception, another exception occurred:\n\n"
@@ -45,10 +45,9 @@ TRACEBACKS = {
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("log", "warns"), TRACEBACKS.values(), ids=TRACEBACKS)
-def test_only_an_uncaught_exception_is_unknown_with_strict(log, warns):
-    assert verified(log).ok
-    assert verified(log, strict=True).outcome == ("unknown" if warns else "accepted")
+@pytest.mark.parametrize(("log", "is_doubted"), TRACEBACKS.values(), ids=TRACEBACKS)
+def test_only_an_uncaught_exception_is_unknown(log, is_doubted):
+    assert verified(log).outcome == ("unknown" if is_doubted else "accepted")
 
 
 @pytest.mark.parametrize(
@@ -59,28 +58,27 @@ def test_only_an_uncaught_exception_is_unknown_with_strict(log, warns):
         (CALM.replace("ERROR", "INFO"), "rejected"),
     ],
 )
-def test_only_an_accepted_rule_on_levels_warns(rules, outcome):
-    assert verified(rules=rules, strict=True).outcome == outcome
+def test_only_an_accepted_rule_on_levels_is_doubted(rules, outcome):
+    assert verified(rules=rules).outcome == outcome
 
 
-def test_warning_belongs_to_the_run_with_the_traceback():
+def test_doubt_belongs_to_the_run_with_the_traceback():
     rules = CALM.replace("e.level !=", "e.level == none or e.level !=")
-    report = verified(f"=== RUN A\n{INFO}=== RUN B\n{UNCAUGHT}", rules, delimiter="^=== RUN", strict=True)
+    report = verified(f"=== RUN A\n{INFO}=== RUN B\n{UNCAUGHT}", rules, delimiter="^=== RUN")
     assert [trace.outcome for trace in report.traces] == ["accepted", "unknown"]
-    report = verified(f"{UNCAUGHT}=== RUN A\n{INFO}", rules, delimiter="^=== RUN", strict=True)
+    report = verified(f"{UNCAUGHT}=== RUN A\n{INFO}", rules, delimiter="^=== RUN")
     assert [trace.outcome for trace in report.traces] == ["unknown", "accepted"]
 
 
-def test_skip_unmatched_removes_the_warning():
-    assert verified(strict=True, skip_unmatched=True).ok
+def test_skip_unmatched_removes_the_doubt():
+    assert verified(skip_unmatched=True).ok
 
 
-def test_warning_is_in_every_format():
+def test_doubt_is_in_every_format():
     report = verified(draw_from=1)
-    assert summary_of_traces(report).endswith("1 warning")
     assert "excepthook" in traces_as_text(report, TextOptions(quiet=True))
     assert render_report(report, "github").startswith("::warning file=job.log,line=2")
-    assert json.loads(render_report(report, "json"))["checks"][0]["warnings"][0]["kind"] == "uncaught exception"
+    assert json.loads(render_report(report, "json"))["checks"][0]["doubts"][0]["name"] == "uncaught-exception"
     for form in ("junit", "sarif", "html"):
         assert "excepthook" in render_report(report, form), form
 

@@ -1,0 +1,61 @@
+"""Turns the doubts about an acceptance into a verdict.
+
+A check, or any later stage, may find evidence that an acceptance is wrong, or that nothing could have failed:
+
+    a  send m1  lc=4
+    a  send m2  lc=4     No rule is violated, but this is also what a forgotten tick looks like.
+
+It then calls `with_doubts`, and the finding stays accepted. So other readings are still tried, and one of them can
+still prove a violation. At the very end, `concluded` makes the finding unknown, unless the user has assumed the doubts
+away.
+"""
+
+from collections.abc import Collection
+from dataclasses import replace
+
+from dscheck.traces.account import Assumption, AssumptionKind, Cause
+from dscheck.traces.doubt_names import DOUBT_NAMES, DoubtName
+from dscheck.traces.events.event import Place
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming, with_omissions
+
+
+def named_doubt(
+    name: DoubtName, kind: str, cause: Cause, seen: str, remedy: str, place: Place | None = None
+) -> Omission:
+    """Build a doubt about an acceptance.
+
+    Args:
+        name: its row in the table of doubts.
+        kind: that of the unknown finding.
+        cause: `VACUOUS` if nothing could have failed. Any other cause means that the log suggests a violation.
+        seen: what the log shows.
+        remedy: how to state the fact under which the log may be faulty, or how to get it examined. If an option of its
+            own settles the doubt, this names that option too. Otherwise `--assume` is appended here.
+        place: the first line concerned.
+    """
+    if not name.option:
+        remedy = f"{remedy} If {name.fact}, pass {name.statement}."
+    return Omission(kind, seen, remedy, cause, place, name.text)
+
+
+def with_doubts(finding: TraceFinding, *doubts: Omission) -> TraceFinding:
+    """Add results of `named_doubt` to an acceptance. Any other finding stays as it is."""
+    if finding.outcome is not TraceOutcome.ACCEPTED or not doubts:
+        return finding
+    return replace(finding, doubts=tuple(dict.fromkeys((*finding.doubts, *doubts))))
+
+
+def concluded(finding: TraceFinding, assumed: Collection[str], *, strict: bool) -> TraceFinding:
+    """Make an acceptance unknown if it has a doubt whose name is not `assumed`, or if `strict` meets a warning."""
+    if finding.outcome is not TraceOutcome.ACCEPTED or not (finding.doubts or finding.warnings):
+        return finding
+    unsettled = tuple(doubt for doubt in finding.doubts if doubt.name not in assumed)
+    obstacles = (*unsettled, *finding.warnings) if strict else unsettled
+    if obstacles:
+        return replace(with_omissions(finding, *obstacles), doubts=unsettled)
+    return assuming(replace(finding, doubts=()), *map(_as_assumption, finding.doubts))
+
+
+def _as_assumption(doubt: Omission) -> Assumption:
+    fact = DOUBT_NAMES[doubt.name].fact
+    return Assumption(AssumptionKind.READING, f"By --assume {doubt.name}, {fact}. {doubt.reason}")

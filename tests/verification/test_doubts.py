@@ -1,0 +1,86 @@
+"""Each doubt makes a log unknown by default, spares its healthy twin, and is settled by a statement that it prints.
+
+The cases are the tables of `tests/cases/doubts/*.toml`, with these keys:
+
+    doubt       the name of the doubt
+    doubted     the text of a log that raises it, or a table of file names and texts
+    healthy     likewise, a similar log that is accepted
+    options     those of `dscheck verify`, for both logs
+    files       further files, such as a rule file, by name
+    statement   the options that settle the doubt, if the table of doubts has only their general form
+    violating   options that state the opposite fact, under which the log is rejected; optional
+"""
+
+import json
+import shlex
+import tomllib
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.base.diagnostics import UserError
+from dscheck.cli.commands import run
+from dscheck.traces.doubt_names import DOUBT_NAMES
+
+CASES = {
+    f"{path.stem}-{name}": case
+    for path in sorted((Path(__file__).parents[1] / "cases" / "doubts").glob("*.toml"))
+    for name, case in tomllib.loads(path.read_text("utf-8")).items()
+}
+each_case = pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+
+
+@pytest.fixture
+def verified(tmp_path, monkeypatch, capsys):
+    """Return a function that verifies a log of a case, and returns the exit code and the findings in JSON."""
+    monkeypatch.chdir(tmp_path)
+
+    def verify(case, log, further=""):
+        logs = {"app.log": case[log]} if isinstance(case[log], str) else case[log]
+        for name, text in (case.get("files", {}) | logs).items():
+            Path(name).write_text(text, "utf-8")
+        code = run(["verify", *logs, *shlex.split(f"{case.get('options', '')} {further}"), "--format", "json"])
+        return code, json.loads(capsys.readouterr().out)["checks"]
+
+    return verify
+
+
+def doubts_in(findings):
+    return {doubt["name"]: doubt for finding in findings for doubt in finding.get("doubts", ())}
+
+
+@each_case
+def test_doubted_log_is_unknown_and_its_twin_is_accepted(case, verified):
+    code, findings = verified(case, "doubted")
+    assert (code, set(doubts_in(findings))) == (3, {case["doubt"]})
+    assert verified(case, "healthy")[0] == 0
+
+
+@pytest.mark.second_tier
+@each_case
+def test_printed_statements_settle_the_doubt(case, verified):
+    statement = case.get("statement", DOUBT_NAMES[case["doubt"]].statement)
+    doubt = doubts_in(verified(case, "doubted")[1])[case["doubt"]]
+    assert statement in doubt["remedy"]
+    assert not doubt["remedy"].startswith(" "), "Only the statement that passes is offered."
+    assert verified(case, "doubted", statement)[0] == 0
+    if "violating" in case:
+        assert case["violating"] in doubt["remedy"]
+        assert verified(case, "doubted", case["violating"])[0] == 1
+
+
+def test_each_doubt_has_a_case():
+    assert {case["doubt"] for case in CASES.values()} == set(DOUBT_NAMES)
+
+
+def test_assumed_doubt_is_printed_as_an_assumption(verified):
+    code, (finding,) = verified(CASES["rules-traceback_after_info"], "doubted", "--assume uncaught-exception")
+    assert code == 0
+    assert any("uncaught-exception" in text for text in finding["assumptions"])
+
+
+@pytest.mark.parametrize("name", ["uncaught-exceptions", "all", ""])
+def test_unknown_name_is_refused(name):
+    with pytest.raises(UserError):
+        dscheck.verify([{"node": "a", "role": "leader", "term": 1}], assume=[name])
