@@ -114,7 +114,8 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
         run = _run_name(trace)
         for finding in trace.answered:
             first = next(iter((*finding.events, *finding.core)), None)
-            file = first.place.file if first is not None and trace.files else trace.file
+            place = finding.place if first is None else first.place
+            file = place.file if place is not None and trace.files else trace.file
             name = f"{finding.check} {run}".rstrip()
             details = "\n".join(explanation_lines(finding))
             message = finding.reason.partition("\n")[0]
@@ -125,7 +126,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
                 details = f"{name}: {details}"
             yield Finding(
                 file, name, kinds[finding.outcome], finding.check, message,
-                0 if first is None else first.place.line, details=details, seconds=finding.seconds,
+                0 if place is None else place.line, details=details, seconds=finding.seconds,
                 assumptions=(*warnings, *trace.assumptions, *notes),
             )  # fmt: skip
         if not trace.answered:
