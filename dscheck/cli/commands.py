@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import click
 
 from dscheck.base.diagnostics import SpecError, UserError
+from dscheck.base.limits import LimitReached
 from dscheck.base.wording import closest
 from dscheck.cli.console import prepare_streams, print_error, style_for, write_stderr
 from dscheck.cli.defaults import defaults_for
@@ -177,6 +178,9 @@ def run(arguments: Sequence[str]) -> int:
 
         write_stderr(diagnostics_as_text(error.source, error.diagnostics, style=style_for(sys.stderr)))
         return EXIT_INVALID_INPUT
+    except LimitReached as limit:
+        print_error(f"stopped by a limit: {limit.end}", help="use a smaller input, or raise the limit")
+        return EXIT_UNKNOWN
     except (click.Abort, KeyboardInterrupt):
         write_stderr("interrupted")
         return EXIT_INTERRUPTED

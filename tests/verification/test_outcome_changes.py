@@ -18,7 +18,7 @@ SETTERS = {"accepted", "rejected", "unknown", "doubted", "unconfirmed", "with_om
 PLACES = {
     "checks": {
         "deciding/decider.py": {"_finding_of_spec"},
-        "inputs/limits.py": {"finding"},
+        "inputs/limits.py": {"_unknown"},
         "deciding/specs.py": {"_conformance"},
         "inputs/supervision.py": {"supervised", "using_spec"},
         "settling/mixed_logs.py": {"without_tie_in_time"},

@@ -3,6 +3,7 @@
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 
 from dscheck.base.limits import OutOfMemory, OutOfTime, alarm, guarded, memory_limit
 from dscheck.base.options import Limits
@@ -11,6 +12,19 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import PipeNotKept
 from dscheck.traces.finding import TraceFinding, unknown
 from dscheck.traces.finding_kinds import FindingKind
+
+_reached: ContextVar[list[TraceFinding] | None] = ContextVar("reached limits", default=None)
+
+
+@contextmanager
+def noting_limits() -> Iterator[list[TraceFinding]]:
+    """Yield a list that receives the finding of everything that a limit stops within the block."""
+    findings: list[TraceFinding] = []
+    token = _reached.set(findings)
+    try:
+        yield findings
+    finally:
+        _reached.reset(token)
 
 
 class VerificationLimits:
@@ -43,6 +57,12 @@ class VerificationLimits:
 
     def finding(self, check: str, cause: BaseException) -> TraceFinding:
         """Return the unknown result of a check that was stopped by `LimitReached` or `MemoryError`."""
+        finding = self._unknown(check, cause)
+        if (reached := _reached.get()) is not None:
+            reached.append(finding)
+        return finding
+
+    def _unknown(self, check: str, cause: BaseException) -> TraceFinding:
         if isinstance(cause, OutOfTime):
             doubt = Doubt(Cause.UNFINISHED, f"not decided in {self._limits.timeout:g} s;", "raise --timeout")
             return unknown(check, FindingKind.TIMEOUT, doubt)

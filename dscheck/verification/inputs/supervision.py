@@ -16,9 +16,10 @@ from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.progress import progress_to
-from dscheck.traces.finding import TraceFinding, unknown
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import ModelError
+from dscheck.traces.logs.runs.grouping import name_of
 from dscheck.traces.logs.syntax.files.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
@@ -129,13 +130,25 @@ def unread_result(name: str, finding: TraceFinding) -> TraceResult:
 
 
 def stopped_report(cause: BaseException, sources: Sequence[str | Trace], options: VerifyOptions) -> TraceReport:
-    """Return the report if an error in a file, a limit or Ctrl-C has come before any pass."""
+    """Return the report if an error in a file, a limit or Ctrl-C has come outside any pass."""
     if isinstance(cause, TraceError):
         return refusal(cause)
-    if isinstance(cause, KeyboardInterrupt):
+    if not isinstance(cause, LimitReached | MemoryError):
         return TraceReport(version(), (), interrupted=True)
     finding = VerificationLimits(options.timeout, options.max_memory).finding(INPUT, cause)
-    return TraceReport(version(), tuple(unread_result(file, finding) for file in sources if isinstance(file, str)))
+    return TraceReport(version(), tuple(unread_result(name_of(source), finding) for source in sources))
+
+
+def unless_stopped(report: TraceReport, stops: Sequence[TraceFinding]) -> TraceReport:
+    """Withhold the verdicts of a report that does not show that a limit has stopped one of its passes.
+
+    A log with clocks may be accepted in the first pass, and time out in a second one that would have found its locks.
+    """
+    causes = {finding.cause for result in report.traces for finding in result.findings}
+    if not stops or Cause.UNFINISHED in causes or report.outcome is TraceOutcome.UNKNOWN:
+        return report
+    findings = (replace(stops[0], check=INPUT),)
+    return replace(report, traces=tuple(replace(result, findings=findings) for result in report.traces))
 
 
 def _problem_of_value(error: Exception) -> tuple[str, str] | None:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.explanation_errors import explaining, noting_explanation_errors
+from dscheck.base.limits import LimitReached
 from dscheck.base.progress import Observer
 from dscheck.base.record import record
 from dscheck.traces.events.event import Trace
@@ -131,6 +132,8 @@ def _quoted(report: TraceReport, sources: Sequence[str | Trace], options: Verify
         with explaining():
             report = with_quotations(report, files, options)
             report = with_excerpts(report, files, options)
+    except (LimitReached, MemoryError):  # The verdict stands without its lines.
+        return report
     except KeyboardInterrupt:
         return replace(report, interrupted=True)
     return report
