@@ -102,7 +102,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
     form = form or next((name for suffix, name in _SUFFIXES.items() if (output or "").lower().endswith(suffix)), None)
     if form is None:
         raise click.UsageError(f"no format was given; pass --to with one of {', '.join(WRITERS)}")
-    with open_output(output, (*traces, given["mapping"])) as target, keeping_pipes():
+    with open_output(output, (*traces, given["mapping"]), is_conversion=True) as target, keeping_pipes():
         try:
             folder = Path(output).parent if output is not None else Path()
             skipped: list[str] = []

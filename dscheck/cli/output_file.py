@@ -1,6 +1,7 @@
 """Atomic output for `-o FILE`. Writing to a temporary sibling keeps the old file intact on interruption."""
 
 import os
+import re
 import stat
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -11,6 +12,8 @@ import click
 from dscheck.base.record import record
 from dscheck.cli.console import os_error_text, write_stdout
 
+_ROTATION = r"(?:[.-][\d_-]+|\.(?:gz|bz2|xz|zst))+$"  # as in app.log.1 and app.log-20250314.gz
+
 
 @record
 class OutputFile:
@@ -19,14 +22,16 @@ class OutputFile:
     Attributes:
         path: the final destination.
         draft: the temporary file; the same as `path` for a device such as `/dev/null`.
+        is_conversion: it is for `dscheck convert`, which may replace an earlier conversion.
     """
 
     path: Path
     draft: Path
+    is_conversion: bool = False
 
     @staticmethod
     @contextmanager
-    def open(name: str | None) -> "Iterator[OutputFile | None]":
+    def open(name: str | None, *, is_conversion: bool = False) -> "Iterator[OutputFile | None]":
         """Check that `name` is writable, and remove the temporary file on exit. Yields None if `name` is None.
 
         Raises:
@@ -51,23 +56,33 @@ class OutputFile:
         except OSError as error:
             raise click.UsageError(f"cannot write to {name}: {os_error_text(error)}") from error
         try:
-            yield OutputFile(path, draft)
+            yield OutputFile(path, draft, is_conversion)
         finally:
             draft.unlink(missing_ok=True)
 
     def protect(self, inputs: Iterable[str | Path | None]) -> None:
-        """Raise `click.UsageError` if writing would replace one of the files `inputs`, or any spec.
+        """Raise `click.UsageError` if writing would replace one of the files `inputs`, a file like them, or any spec.
 
+        In `verify -o logs/*.log`, the shell makes the first log the output, so that it is no input.
         No output is a spec, and a trace or another spec may name one that the command line does not.
         """
         if not self.path.is_file():
             return
+        from dscheck.cli.own_files import is_conversion, is_report
         from dscheck.language.inputs import begins_like_spec
 
-        if any(name and Path(os.path.realpath(name)) == self.path for name in inputs):
+        files = [Path(name) for name in inputs if name and os.path.isfile(name)]  # noqa: PTH113 - it never raises
+        if any(file.resolve() == self.path for file in files):
             raise click.UsageError(f"cannot write to {self.path.name}: it is an input; choose another file for -o")
         if self.path.suffix == ".dsc" and begins_like_spec(self.path):
             raise click.UsageError(f"cannot write to {self.path.name}: it is a spec; choose another file for -o")
+        suffixes = _suffixes(self.path)
+        similar = next((file for file in files if suffixes & (_suffixes(file) | _suffixes(file.resolve()))), None)
+        if similar is None or not self.path.stat().st_size:
+            return
+        if not (is_report(self.path) or (self.is_conversion and is_conversion(self.path))):
+            problem = f"it has the suffix of the input {similar.name}, and is no earlier output of this command"
+            raise click.UsageError(f"cannot write to {self.path.name}: {problem}; name a file after -o, or delete it")
 
     def write(self, text: str) -> None:
         """Write the text and move it to its destination.
@@ -87,10 +102,18 @@ class OutputFile:
             raise click.ClickException(f"cannot write to {self.path}: {os_error_text(error)}") from error
 
 
+def _suffixes(path: Path) -> set[str]:
+    """Return the suffix of a file, and the one that it had before it was rotated or compressed."""
+    name = path.name.lower()
+    return {Path(name).suffix, Path(re.sub(_ROTATION, "", name)).suffix}
+
+
 @contextmanager
-def open_output(name: str | None, inputs: Iterable[str | Path | None]) -> Iterator[OutputFile | None]:
+def open_output(
+    name: str | None, inputs: Iterable[str | Path | None], *, is_conversion: bool = False
+) -> Iterator[OutputFile | None]:
     """Open the file of `-o` as `OutputFile.open` does, and `protect` the command's `inputs`."""
-    with OutputFile.open(name) as target:
+    with OutputFile.open(name, is_conversion=is_conversion) as target:
         if target is not None:
             target.protect(inputs)
         yield target
