@@ -102,6 +102,7 @@ NAMING_VALUES = frozenset(
         "invariant",
         "mean",
         "progress",
+        "properties",
         "reachable",
         "step",
         "tight",

@@ -65,7 +65,7 @@ def _states() -> dict[str, list[Rule]]:
         *((rf"^{word}(?=\s*:)", token.Keyword.Declaration, word) for word in OPTIONS),
         _named(r"\bprocess", token.Name.Class, "process"),
         _named(r"\btimer", token.Name.Variable, "timer"),
-        _named(r"\bcheck", token.Name.Variable, "check"),
+        _named(r"^check", token.Name.Variable, "check"),
         *((one_of(frozenset({word})), token.Keyword.Declaration, word) for word in LINE_WORDS),
         _named(one_of(NAMING_TYPES), token.Name.Class),
         _named(one_of(NAMING_VALUES), token.Name.Variable),
@@ -82,7 +82,7 @@ def _states() -> dict[str, list[Rule]]:
         elif head in BLOCK_WORDS:
             states[head] = [_AT_DEDENT, *here, include("signs"), *_words(BLOCK_TOKEN_CLASSES), *rest]
         else:
-            states[head] = [_AT_END_OF_LINE, *here, include("expression")]
+            states[head] = [_AT_DEDENT if head == "check" else _AT_END_OF_LINE, *here, include("expression")]
     return states
 
 

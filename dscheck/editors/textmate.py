@@ -44,7 +44,7 @@ def grammar() -> dict[str, Any]:
             *(_options(head) for head in OPTIONS),
             _line("process", rf"\b(process)\s+({NAME})", _TYPE),
             _line("timer", rf"\b(timer)\s+({NAME})", _VALUE),
-            _line("check", rf"\b(check)\s+({NAME})", _VALUE),
+            _line("check", rf"^(check)\s+({NAME})", _VALUE) | {"end": _AT_DEDENT},
             *(_line(head, rf"(?<![\w.])({head})\b") for head in LINE_WORDS),
             {"include": "#declarations"},
             {"include": "#expression"},

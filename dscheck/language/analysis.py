@@ -27,7 +27,12 @@ from dscheck.language.qualified_values import with_plain_values
 from dscheck.language.restrictions import check_timers
 from dscheck.language.rounded_factors import warn_about_rounded_factors
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
-from dscheck.language.shorthands import without_declaration_shorthands, without_shorthands, without_stars
+from dscheck.language.shorthands import (
+    without_compound_forms,
+    without_declaration_shorthands,
+    without_shorthands,
+    without_stars,
+)
 from dscheck.language.spellings import with_plain_spellings
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.syntax_errors.edits import with_validated_fixes
@@ -98,6 +103,7 @@ def analyse(
     written = spec
     receivers = receivers or {}
     findings = Findings()
+    spec = without_compound_forms(spec, findings)
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
         spec = in_resolution(spec, time_unit, findings)
@@ -196,6 +202,7 @@ def analyse(
         senders={name: frozenset(routes) for name, routes in pairs.items()},
         symmetric=frozenset(name for name in symbols.unordered if not symbols.processes[name].ring),
         properties=symbols.properties,
+        property_sets=symbols.property_sets,
         tights=tuple(symbols.tights),
         final=symbols.final,
         network=symbols.network,

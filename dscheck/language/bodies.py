@@ -6,6 +6,7 @@ from dscheck.base.diagnostics import Fix, Label
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo, Tables
+from dscheck.language.findings import Findings
 from dscheck.language.keywords import PYTHON_VALUES
 from dscheck.language.message_flow import Sends, sender_type
 from dscheck.language.omitted_features import FIELD_IN_GUARD
@@ -33,6 +34,8 @@ def check_bodies(ctx: Context, sends: Sends, *, last: bool) -> None:
     for name, variable in ctx.declarations.shared.items():
         _check_initial(ctx.at(Scope("initial")), variable, "", name)
     for process in ctx.declarations.processes.values():
+        for condition in process.declaration.conditions:
+            _check_variant_condition(ctx, process, condition)
         for name, variable in process.variables.items():
             _check_initial(ctx.at(Scope("initial", process.name)), variable, process.name, name)
         for action in process.actions.values():
@@ -50,6 +53,21 @@ def check_bodies(ctx: Context, sends: Sends, *, last: bool) -> None:
             _check_step(scope, timeout.when, timeout.body)
         for hook in process.hooks.values():
             _check_step(ctx.at(Scope("body", process.name, body=hook.event)), None, hook.body)
+
+
+def _check_variant_condition(ctx: Context, process: ProcessInfo, condition: syntax.Expression) -> None:
+    """Check that the condition of an `if` around members is constant."""
+    as_constant, as_guard = Findings(), Findings()
+    check_condition(replace(ctx, findings=as_constant, scope=COMPOUND_CONSTANT), condition)
+    if as_constant.errors():
+        scope = Scope("body", process.name, body="action")
+        check_condition(replace(ctx, findings=as_guard, scope=scope, tables=Tables()), condition)
+    for error in as_guard.errors():
+        ctx.findings.add(error)
+    if as_constant.errors() and not as_guard.errors():
+        message = "the condition of an `if` around actions or handlers can read only constants"
+        advice = "put it into the `when` of each action or handler, or into an `if` in its body"
+        ctx.findings.error("DS0446", message, condition.span, "not constant", advice=advice)
 
 
 def _check_defaults(ctx: Context) -> None:

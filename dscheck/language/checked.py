@@ -353,6 +353,7 @@ class CheckedSpec:
         constant_uses: The constants that each one needs, also by way of functions, types and process sets.
         block_constants: In a spec with a timing block, the constants that the protocol does not read.
         queued_sends: The sends whose validity depends on the network of a check.
+        property_sets: The properties that each `properties` line names.
     """
 
     source: SourceFile
@@ -392,6 +393,7 @@ class CheckedSpec:
     constant_uses: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     block_constants: frozenset[str] = frozenset()
     queued_sends: tuple[QueuedSend, ...] = ()
+    property_sets: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def linked_sets(self) -> set[tuple[str, str]]:
         """Return the pairs of process sets that have links: they exchange messages, or `linked` mentions them."""

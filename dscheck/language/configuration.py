@@ -114,6 +114,7 @@ def check_checks(ctx: Context) -> None:
     """Validate the names in `tight` declarations, settings and expectations."""
     for tight in ctx.declarations.tights:
         _check_bound_name(ctx, tight.bound)
+    _check_property_sets(ctx)
     for assume in ctx.declarations.assumes:
         if assumption_name(assume) in (*IMPLICIT, "deadlock"):
             ctx.findings.error(
@@ -139,6 +140,17 @@ def check_checks(ctx: Context) -> None:
                 wanted = node.expectation.property
                 check_property_name(ctx, wanted.name, wanted.span, implicit=True)
                 _check_length(ctx, node.expectation)
+
+
+def _check_property_sets(ctx: Context) -> None:
+    sets = list(ctx.declarations.property_lines)
+    for position, line in enumerate(ctx.declarations.property_lines.values()):
+        for item in line.items:
+            if item.name in sets[position:]:
+                message = "a set of properties can include only sets that are declared before it"
+                ctx.findings.error("DS0208", message, item.span, "not declared yet", advice="reorder the lines")
+            elif item.name not in sets:
+                check_property_name(ctx, item.name, item.span)
 
 
 def claimed_number(written: str) -> str:
@@ -222,7 +234,10 @@ def _check_expected_is_selected(ctx: Context, node: syntax.Check) -> None:
                 syntax.ExpectViolates(item) | syntax.ExpectHolds(_, syntax.ChanceClaim(item) | syntax.MeanClaim(item)),
             ) if item.name in ctx.declarations.properties:
                 names = value.items if isinstance(value, syntax.SetOf) else (value,)
-                if all(isinstance(name, syntax.Name) and name.name != item.name for name in names):
+                sets = ctx.declarations.property_sets
+                if all(
+                    isinstance(one, syntax.Name) and item.name not in sets.get(one.name, (one.name,)) for one in names
+                ):
                     skipped = item.name
                     advice = f"add `{item.name}` to `only`"
     if skipped:
@@ -325,14 +340,15 @@ def _check_only(ctx: Context, value: syntax.Expression | syntax.RangeType) -> No
     items = value.items if isinstance(value, syntax.SetOf) else (value,)
     for item in items:
         if isinstance(item, syntax.Name):
-            check_property_name(ctx, item.name, item.span)
+            if item.name not in ctx.declarations.property_sets:
+                check_property_name(ctx, item.name, item.span)
         else:
             ctx.findings.error(
                 "DS0208",
                 "`only` takes names of properties",
                 item.span,
                 "not a name",
-                advice="write `only = {a, b}`",
+                advice="write `only = {a, b}`, where a name may also be that of a `properties` line",
             )
 
 
@@ -349,7 +365,9 @@ def check_property_name(ctx: Context, name: str, span: Span, *, implicit: bool =
         is_deadlock = name in ("deadlock", "final")
         if is_deadlock:
             advice = "deadlocks are always checked, unless `deadlock = false` is set"
-        known = () if is_deadlock else (*properties, *others)
+        known = () if is_deadlock else (*properties, *(others or ctx.declarations.property_sets))
+        if members := ctx.declarations.property_sets.get(name):
+            advice = f"it is a set, which only `only` takes; name one of {quoted_names(members)}"
         ctx.findings.unknown("DS0208", f"there is no property `{name}`", name, span, known, advice=advice)
 
 

@@ -30,6 +30,7 @@ class Declarations:
         process_functions: The functions that are declared inside a process, by process and name.
         qualified_functions: Those that are called as `p.f(a)`, each rewritten to take `p` as its first parameter.
         inline_enums: The enums without a name.
+        property_lines: The `properties` lines.
         referenced: The valid specs that `refines` and `linearizable` name, by property.
         tie_breaker: See `CheckedSpec`.
     """
@@ -52,6 +53,7 @@ class Declarations:
     inline_enums: list[syntax.InlineEnum] = field(default_factory=list)
     shared: dict[str, syntax.Variable] = field(default_factory=dict)
     properties: dict[str, syntax.Property] = field(default_factory=dict)
+    property_lines: dict[str, syntax.PropertySet] = field(default_factory=dict)
     tights: list[syntax.Tight] = field(default_factory=list)
     final: syntax.Final | None = None
     linearizable: syntax.Linearizable | None = None
@@ -78,6 +80,14 @@ class Declarations:
         return Enumeration(
             tuple(dict.fromkeys(literal.name for literal in enum.literals)), name if enum.ordered else ""
         )
+
+    @cached_property
+    def property_sets(self) -> dict[str, tuple[str, ...]]:
+        """The properties of each named set, including those of the earlier sets that it lists."""
+        sets: dict[str, tuple[str, ...]] = {}
+        for name, line in self.property_lines.items():
+            sets[name] = tuple(member for item in line.items for member in sets.get(item.name, (item.name,)))
+        return sets
 
     @cached_property
     def ordered_literals(self) -> dict[str, Enumeration]:
@@ -179,6 +189,9 @@ def collect(spec: syntax.Spec, findings: Findings) -> Declarations:
             case syntax.Linearizable(name):
                 if lines.is_first("`linearizable`", name.span) and properties.is_new(name, "a property"):
                     symbols.properties[name.name] = symbols.linearizable = declaration
+            case syntax.PropertySet(name):
+                if properties.is_new(name, "a set of properties"):
+                    symbols.property_lines[name.name] = declaration
             case syntax.Check(name):
                 if checks.is_new(name, "a check"):  # shared with blocks, since `--check NAME` selects either
                     symbols.checks[name.name] = declaration

@@ -39,6 +39,7 @@ DECLARATIONS = frozenset(
         "linearizable",
         "final",
         "assume",
+        "properties",
         "check",
         "scenario",
         "schedule",

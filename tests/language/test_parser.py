@@ -185,7 +185,7 @@ def test_every_node_of_the_syntax_can_be_written() -> None:
         "type Small = 0..1\nprocess Client:\n    action go:\n        let x = max(s, default = 0)\n"
         '        invoke read\n        respond read with x\nlinearizable h: register\nrefines r "a.dsc":\n    x = 1\n'
         "scenario once:\n    Client go\nprogress stays: always enabled(Client.go())\n"
-        "type Pair = (bool, bool)\ndef rest(l) = [*l[1:]]\n"
+        "properties SOME = {lucky}\ntype Pair = (bool, bool)\ndef rest(l) = [*l[1:]]\n"
         "def twice(n) =\n    let m = n\n    m + n\n"
         "def least(l):\n    var x = min(l, key = lambda e: e)\n    return x\n",
     )

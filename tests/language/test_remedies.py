@@ -98,7 +98,7 @@ def test_only_a_misspelling_gets_a_suggestion(word, known, is_offered):
         ("invariant i: count(p in Node: p.done) < 2", "", "count(p in Node if"),
         ("invariant i: len({p in Node if p.done}) < 2", "", "{p for p in"),
         ("invariant i: forall p, q in Node where p != q: p.done", "", "implies"),
-        ("check c:\n    network.loss = 1\n    expect holds", "", "expect holds"),
+        ("shared var owner: Node? = none", "on crash:\n        owner = none", "crashed(p)"),
         ("invariant i: true\ncheck c: expect holds i", "", "only = "),
         ("", "action fail():\n        crash", "faults:"),
     ],

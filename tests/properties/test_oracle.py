@@ -27,6 +27,7 @@ from tests.support.generators.protocols.computation import random_computation_sp
 from tests.support.generators.protocols.properties import random_clients, random_refinement, random_trap_spec
 from tests.support.generators.protocols.temporal import random_cyclic_spec
 from tests.support.generators.protocols.timed import goals_for_all_values
+from tests.support.generators.protocols.variants import random_variants
 from tests.support.generators.python_bodies import PLAIN, one_body_for_each, random_inputs
 from tests.support.oracles.agreement import agrees_with_oracle
 from tests.support.oracles.cpython import spec_of as spec_of_bodies
@@ -146,5 +147,5 @@ def test_every_declaration_is_generated():
     features = replace(EVERYTHING, quorums=True, assumptions=True, conveniences=True, depth=1)
     texts = (generate(seed, features) for seed in range(200) for generate in (random_spec, random_liveness_spec))
     special = [random_clients(0, "register")[0], "".join(random_refinement(0)[1:]), random_trap_spec(0)]
-    special.append(random_cyclic_spec(0, 4))
+    special += [random_cyclic_spec(0, 4), random_variants(0, 0)[0]]
     assert never_generated(wanted, chain(special, texts)) == set()

@@ -177,6 +177,7 @@ def _kinds_at(parent: object, span: Span) -> tuple[str, ...]:
             return ("check",)
         case (
             syntax.Tight()
+            | syntax.PropertySet()
             | syntax.ExpectViolates()
             | syntax.ScenarioViolates()
             | syntax.ChanceClaim()

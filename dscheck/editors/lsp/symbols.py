@@ -69,6 +69,8 @@ def _symbols(declaration: syntax.Declaration, source: SourceFile) -> Iterator[Sy
             yield _symbol(variable.name, "variable", source.words(variable.type.span), span)
         case _ if isinstance(declaration, syntax.Property):
             yield _symbol(declaration.name, "property", syntax.kind_of(declaration), span)
+        case syntax.PropertySet(name):
+            yield _symbol(name, "property", "properties", span)
         case syntax.Scenario(name):
             yield _symbol(name, "check", "scenario", span)
         case syntax.Check(name):
@@ -79,9 +81,12 @@ def _symbols(declaration: syntax.Declaration, source: SourceFile) -> Iterator[Sy
             return
 
 
-def _member(member: syntax.Member, source: SourceFile) -> Iterator[Symbol]:
+def _member(member: syntax.Member | syntax.Variants, source: SourceFile) -> Iterator[Symbol]:
     span = member.span
     match member:
+        case syntax.Variants(branches, otherwise):
+            for block in (*(block for _, block in branches), otherwise or ()):
+                yield from (symbol for inner in block for symbol in _member(inner, source))
         case syntax.Timer(name):
             yield _symbol(name, "timer", "", span)
         case syntax.Variable(kind, name, a_type):

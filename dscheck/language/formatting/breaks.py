@@ -19,6 +19,7 @@ MAX_WIDTH = 100
 
 _INDENT_WIDTH = 4
 _BREAK_AFTER = frozenset({",", "and", "or", "implies", "iff"})
+_RESULTS = frozenset({"holds", "violates", "deadlock", "chance", "mean"})  # These follow the `expect` of a check.
 _BREAK_BEFORE = frozenset({"for", "if", "else"})
 
 
@@ -117,11 +118,13 @@ def _pieces(text: str, start: int, end: int) -> Iterator[LayoutToken]:
 
 
 def _without_trailing_commas(pieces: Iterable[LayoutToken]) -> list[LayoutToken]:
-    """Merge each comma that ends a list into the closing bracket, since the canonical line has no such comma."""
+    """Merge each comma that ends a list into its closing bracket or `expect`, since the canonical line has none."""
     result: list[LayoutToken] = []
     for piece in pieces:
         if piece.text in CLOSER.values() and result[-1].text == ",":
             result[-1] = replace(_after(result[-1], piece), follows_comma=True)
+        elif piece.text in _RESULTS and [one.text for one in result[-2:]] == [",", "expect"]:
+            result[-2:] = _after(*result[-2:]), piece
         else:
             result.append(piece)
     return result

@@ -1,8 +1,8 @@
 """Splits declarations into formatted lines and assigns their indentation."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from typing import Literal
+from typing import Any, Literal
 
 from dscheck.base.record import record
 from dscheck.language import syntax
@@ -36,6 +36,10 @@ class Line:
     whole: str = ""
 
 
+_BlockLines = Callable[[Any, int], Iterator[Line]]
+"""Yields the lines of a block of statements or members, given its level."""
+
+
 def declaration_lines(declaration: syntax.Declaration) -> Iterator[Line]:
     """Yield the lines of `declaration`. The caller decides the gap before the first."""
     start = declaration.span.start
@@ -50,8 +54,7 @@ def declaration_lines(declaration: syntax.Declaration) -> Iterator[Line]:
     yield Line(0, text, start, "kept")
     match declaration:
         case syntax.Process(members=members):
-            for number, member in enumerate(members):
-                yield from _member(member, first=number == 0)
+            yield from _members(members, 1)
         case (
             syntax.Network(inner) | syntax.Faults(inner) | syntax.Schedules(lines=inner) | syntax.Schedule(lines=inner)
         ):
@@ -97,9 +100,17 @@ def _property(declaration: Property) -> Iterator[Line]:
 # --- members and statements --------------------------------------------------------------------
 
 
-def _member(member: syntax.Member | Property, *, first: bool) -> Iterator[Line]:
+def _members(members: Sequence[syntax.Member], level: int) -> Iterator[Line]:
+    for number, member in enumerate(members):
+        yield from _member(member, level, first=number == 0)
+
+
+def _member(member: syntax.Member | Property | syntax.Variants, level: int, *, first: bool) -> Iterator[Line]:
     if isinstance(member, Property):
-        yield from (replace(line, level=line.level + 1) for line in _property(member))
+        yield from (replace(line, level=line.level + level) for line in _property(member))
+        return
+    if isinstance(member, syntax.Variants):
+        yield from _branches(member, level, "none" if first else "one", _members)
         return
     statements: syntax.Block = ()
     match member:
@@ -107,10 +118,10 @@ def _member(member: syntax.Member | Property, *, first: bool) -> Iterator[Line]:
             statements = body.statements
         case syntax.Action() | syntax.Handler() | syntax.Hook() | syntax.Timeout() | syntax.Helper():
             statements = member.body
-    yield Line(1, format_node(member), member.span.start, "none" if first else "one" if statements else "kept")
-    yield from _block(statements, 2)
+    yield Line(level, format_node(member), member.span.start, "none" if first else "one" if statements else "kept")
+    yield from _block(statements, level + 1)
     if isinstance(member, syntax.Function) and isinstance(member.body, syntax.LetBlock):
-        yield from _let_block(member.body, 2)
+        yield from _let_block(member.body, level + 1)
 
 
 def _let_block(block: syntax.LetBlock, level: int) -> Iterator[Line]:
@@ -124,29 +135,34 @@ def _block(body: syntax.Block, level: int) -> Iterator[Line]:
         yield from _statement(statement, level, "kept" if number else "none")
 
 
-def _else(before: syntax.Block, otherwise: syntax.Block | None, level: int) -> Iterator[Line]:
+def _branches(node: syntax.If | syntax.Variants, level: int, gap: Gap, lines_of: _BlockLines) -> Iterator[Line]:
+    word = "if"
+    start = node.span.start
+    for condition, block in node.branches:
+        yield Line(level, f"{word} {format_expression(condition)}:", start, gap)
+        yield from lines_of(block, level + 1)
+        word = "elif"
+        start = block[-1].span.end
+        gap = "none"
+    yield from _else(start, node.otherwise, level, lines_of)
+
+
+def _else(start: int, otherwise: Sequence[syntax.Node] | None, level: int, lines_of: _BlockLines) -> Iterator[Line]:
     if otherwise is not None:
-        yield Line(level, "else:", before[-1].span.end, "none")
-        yield from _block(otherwise, level + 1)
+        yield Line(level, "else:", start, "none")
+        yield from lines_of(otherwise, level + 1)
 
 
 def _statement(statement: syntax.Statement, level: int, gap: Gap) -> Iterator[Line]:
     start = statement.span.start
     match statement:
-        case syntax.If(branches, otherwise):
-            word = "if"
-            at = start
-            for condition, body in branches:
-                yield Line(level, f"{word} {format_expression(condition)}:", at, gap)
-                yield from _block(body, level + 1)
-                word = "elif"
-                at = body[-1].span.end
-                gap = "none"
-            yield from _else(branches[-1][1], otherwise, level)
+        case syntax.If():
+            yield from _branches(statement, level, gap, _block)
         case _:
             yield Line(level, format_node(statement), start, gap)
             if isinstance(statement, syntax.For):
-                yield from _block(syntax.joined_loops(statement)[-1].body, level + 1)
-                yield from _else(syntax.joined_loops(statement)[-1].body, statement.otherwise, level)
+                body = syntax.joined_loops(statement)[-1].body
+                yield from _block(body, level + 1)
+                yield from _else(body[-1].span.end, statement.otherwise, level, _block)
             elif isinstance(statement, syntax.Choose):
                 yield from _block(statement.body, level + 1)

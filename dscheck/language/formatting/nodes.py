@@ -182,6 +182,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Linearizable: "linearizable {name}: {target}{settings: with ·}",
     syntax.Tight: "tight {bound}",
     syntax.Assume: "assume {process:·.}{timer} waits until {condition}{because: because ·}",
+    syntax.PropertySet: "properties {name} = {{{items}}}",
     syntax.Check: lambda node: f"check {_header(node, *node.constraints)} expect {format_node(node.expectation)}",
     syntax.Constraint: "constraint {condition}",
     syntax.Scenario: lambda node: f"scenario {_header(node)}",

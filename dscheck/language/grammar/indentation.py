@@ -57,7 +57,8 @@ class Indenter:
         """Insert INDENT and DEDENT tokens into `stream`, and drop newlines inside brackets.
 
         A newline is also dropped after a binary operator or the colon of a quantifier, and before a word such as `and`,
-        if the next line is indented, and at least as far as the current block.
+        if the next line is indented, and at least as far as the current block. A check, which has no
+        block, continues on every indented line.
 
         Raises:
             DedentError: A dedent does not match any enclosing block.
@@ -67,13 +68,15 @@ class Indenter:
         indents = [0]
         quantifiers = 0  # Those outside brackets whose colon is still to come.
         continues = False
+        declaration = ""
         token: Token | None = None
         for token in stream:
+            declaration = declaration or token.type
             if token.type == NEWLINE_BEFORE_OPERATOR:
                 continues = True
                 token.type = NEWLINE
             if token.type == NEWLINE:
-                is_continued = continues and _indent_after(token) >= max(1, indents[-1])
+                is_continued = (continues or declaration == "CHECK") and _indent_after(token) >= max(1, indents[-1])
                 if brackets == 0 and not is_continued:
                     yield from self._line_end(token, indents)
                 continue

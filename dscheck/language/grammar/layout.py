@@ -130,7 +130,7 @@ def _begins_declaration(text: str, offset: int, *, inside_brackets: bool) -> boo
         return True
     word = WORD.match(text, offset)
     # Released specs may continue a bracket with a field or variable that is named like a newer keyword.
-    newer = {"type", "ghost", "scenario", "refines", "linearizable", "mean", "always"}
+    newer = {"type", "ghost", "scenario", "refines", "linearizable", "mean", "always", "properties"}
     return word is not None and word.group() in DECLARATIONS - newer
 
 

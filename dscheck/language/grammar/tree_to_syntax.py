@@ -276,10 +276,13 @@ def _index(tree: Tree) -> syntax.Expression:
     return syntax.Index(_node(base), _node(index), span=span_of(tree))
 
 
-def _if(tree: Tree) -> syntax.If:
-    condition, body, *branches, otherwise = children_of(tree)
-    tested = [(_node(test), _node(then)) for test, then in ((condition, body), *map(children_of, branches))]
-    return syntax.If(tuple(tested), _node(otherwise), span=span_of(tree))
+def _branching(kind: type[syntax.If | syntax.Variants]) -> Builder:
+    def make(tree: Tree) -> syntax.If | syntax.Variants:
+        condition, body, *branches, otherwise = children_of(tree)
+        tested = [(_node(test), _node(then)) for test, then in ((condition, body), *map(children_of, branches))]
+        return kind(tuple(tested), _node(otherwise), span=span_of(tree))
+
+    return make
 
 
 def _variable(kind: Literal["", "durable", "ghost"]) -> Builder:
@@ -541,6 +544,7 @@ BUILDERS: dict[str, Builder] = {
     "tight": build(syntax.Tight, identifier),
     "final": _final,
     "assume": _assume,
+    "property_set": build(syntax.PropertySet, identifier, [identifier]),
     "check": _check,
     "constraint": build(syntax.Constraint, _node),
     "scenario": _scenario,
@@ -577,6 +581,9 @@ BUILDERS: dict[str, Builder] = {
     "hook": build(syntax.Hook, _node, _node),
     "timeout": _timeout,
     "helper": _helper,
+    "variants": _branching(syntax.Variants),
+    "members": lambda tree: _flattened(list(map(_node, children_of(tree)))),
+    "else_members": only_child(_node),
     # statements
     "body": _body,
     "call_method": build(syntax.CallMethod, _node),
@@ -604,7 +611,7 @@ BUILDERS: dict[str, Builder] = {
     "return": build(syntax.Return, _node),
     "local_variable": build(syntax.LocalVariable, identifier, _node, _node),
     "annotated_local": build(syntax.LocalVariable, identifier, _node, _node, True),
-    "if": _if,
+    "if": _branching(syntax.If),
     "for": _for,
     "choose": build(syntax.Choose, _binder, _node),
     "draw": build(syntax.Choose, _binder, _node, True),

@@ -3,6 +3,7 @@
 The type checker and all later stages thus never see them, and need no code for them:
 
     written                     rewritten
+    if SYNC: in a process       see `variants`
     on Vote(true), and so on    see `declarations`
     f(*pair), [*l, x]           see `stars`
     x = e, l.append(x), break   see `python_forms`
@@ -26,6 +27,18 @@ from dscheck.language.syntax.traversal import walk
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
 _CORE_SIGNS = ("=", "+=", "-=")
 _MAY_BE_REWRITTEN = syntax.Shorthand | syntax.MemberCall | syntax.FunctionBody | syntax.Unpacking | syntax.LocalVariable
+
+
+def without_compound_forms(spec: syntax.Spec, findings: Findings) -> syntax.Spec:
+    """Return `spec` without variants. No other rewrite knows them, and their module is loaded only if there is one."""
+    if syntax.Variants not in map(type, walk(spec)):
+        return spec
+    from dscheck.language.shorthands.variants import without_variants
+
+    declarations = (
+        without_variants(node, findings) if isinstance(node, syntax.Process) else node for node in spec.declarations
+    )
+    return replace(spec, declarations=tuple(declarations))
 
 
 def without_stars(spec: syntax.Spec, source: SourceFile, receivers: Mapping[Span, str]) -> syntax.Spec:

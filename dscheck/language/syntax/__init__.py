@@ -4,8 +4,8 @@
     declaration = Protocol | Constant | EnumType | RecordType | Messages | Function | Process | SharedVariable
                 | Network | Faults | Invariant | StepProperty | Reachable | Bound | Progress | Eventually | Tight
                 | Chance | Mean | Final | Assume | Check | Schedule | Schedules | Timing | TypeAlias | Refines
-                | Linearizable | Scenario | TemporalProperty | EventTemplate | Rule
-    member      = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function
+                | Linearizable | Scenario | TemporalProperty | EventTemplate | Rule | PropertySet
+    member      = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function | Variants
     statement   = Assignments | Send | StartTimer | StopTimer | EmitEvent | Assert | Require | Defer | CallHelper
                 | Pass | Return | If | For | Choose | LocalValue | LocalVariable | InvokeOperation | Respond
                 | ParallelAssignment | Break | Continue | CallMethod | Delete | ConditionalSend
@@ -21,6 +21,7 @@ The lines of schedules and timing blocks are in `syntax.blocks`.
 Every node has a `span`, which equality ignores, so that `parse(format(x)) == x`.
 """
 
+from dataclasses import field
 from typing import Literal
 
 from dscheck.base.property_kinds import KINDS, Kind, PropertyKind
@@ -110,13 +111,22 @@ class Process(Node):
     """`process Node[N] ordered ring:`; `size` is None for a singleton.
 
     Until `language.shorthands` has moved them to the top level, the members include invariants and step properties.
-    It also removes `pass`.
+    It also removes `pass` and `Variants`, of which the `conditions` remain.
     """
 
     name: Identifier
     size: Expression | None
     modifiers: tuple[Literal["ordered", "ring"], ...]
     members: tuple[Member, ...]
+    conditions: tuple[Expression, ...] = field(default=(), repr=False)
+
+
+@record
+class Variants(Node):
+    """`if … elif … else` around members of a process"""
+
+    branches: tuple[tuple[Expression, tuple[Member, ...]], ...]
+    otherwise: tuple[Member, ...] | None
 
 
 @record
@@ -287,6 +297,14 @@ class Final(Node):
 
 
 @record
+class PropertySet(Node):
+    """`properties SAFETY = {mutex, bounded}`; an item may also name an earlier set"""
+
+    name: Identifier
+    items: tuple[Identifier, ...]
+
+
+@record
 class SweptSet(Node):
     """The values in `network.order in {fifo, unordered}`"""
 
@@ -452,7 +470,7 @@ Property = FormulaProperty | Refines | Linearizable
 Declaration = (
     Protocol | Constant | EnumType | RecordType | Messages | Function | Process | SharedVariable | Network
     | Faults | Property | Tight | Final | Assume | Check | Schedule | Schedules | Timing | TypeAlias | Scenario
-    | EventTemplate | Rule
+    | EventTemplate | Rule | PropertySet
 )  # fmt: skip
 
 

@@ -56,7 +56,7 @@ TYPE_STARTS = frozenset({"SET", "MAP", "LIST", "VECTOR"})
 GROUPS = (
     # description, terminals that must all be accepted, terminals that the description covers
     ("a variable, timer, action or handler", MEMBER_STARTS, MEMBER_STARTS | {"CLOCK", "DURABLE", "GHOST", "DEF"}
-     | {"FAIR", "STRONG"}),
+     | {"FAIR", "STRONG", "IF"}),
     ("a step", frozenset({"LINE_TEXT"}), frozenset({"LINE_TEXT"})),
     ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR", "DEL", "LPAR"}),
     ("a type", TYPE_STARTS | {"NAME"}, TYPE_STARTS | OPERAND_STARTS | {"DICT", "TUPLE"}),

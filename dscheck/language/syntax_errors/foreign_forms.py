@@ -107,10 +107,6 @@ _FORMS = (
         member=None,
     ),
     _form(
-        r"check (?P<it>\w+):(?!.*\bexpect\b).*$", r"\n +\w", "a check is one line, and ends with `expect`",
-        "its expectation is missing", "write `check small: N = 2, network.loss = 1 expect holds`", member=False,
-    ),
-    _form(
         r"check .*\bexpect (?P<it>holds) +$", r"(?!within\b)[A-Za-z_]", "`holds` is about all properties",
         "it takes no name", "select some with `only`: `check safe: only = {mutex} expect holds`", member=False,
     ),

@@ -14,6 +14,11 @@ from dscheck.language.typechecking.operators import combine
 from dscheck.language.typechecking.type_rules import fits, plain
 from dscheck.language.types import Bool, Id, Int, List, Map, Set, Type, Unknown
 
+_RECOVER = "do it in `on recover`; only a `ghost var` may record the crash itself"
+_DETECT_CRASH = (
+    "let another process notice the crash with `crashed(p)`, as in `action release(p in Node) when crashed(p):`"
+)
+
 
 def check_assign(ctx: Context, node: syntax.Assign) -> None:
     """Check one `target = value`, `target += value` or `target -= value`."""
@@ -35,7 +40,9 @@ def check_assign(ctx: Context, node: syntax.Assign) -> None:
         refuse_effect(ctx, node.span, f"assign the variable `{root.name}`")
     because = Label(variable.name.span, f"`{variable.name.name}` is declared here")
     if variable.kind != "ghost":
-        refuse_in_crash(ctx, node.span, f"writes `{variable.name.name}`, which is not a ghost variable", (because,))
+        does = f"writes `{variable.name.name}`, which is not a ghost variable"
+        is_shared = ctx.own_variable(root.name) is None
+        refuse_in_crash(ctx, node.span, does, (because,), _DETECT_CRASH if is_shared else _RECOVER)
     else:
         ctx.tables.ghost_updates.add(id(node))
     _check_value(ctx.with_ghosts() if variable.kind == "ghost" else ctx, node, because)
@@ -103,7 +110,9 @@ def is_ghost(ctx: Context, name: syntax.Name) -> bool:
     return variable is not None and variable.kind == "ghost"
 
 
-def refuse_in_crash(ctx: Context, span: Span, does: str, related: tuple[Label, ...] = ()) -> None:
+def refuse_in_crash(
+    ctx: Context, span: Span, does: str, related: tuple[Label, ...] = (), advice: str = _RECOVER
+) -> None:
     """Report the effect described by `does` if it occurs in `on crash`."""
     if ctx.scope.body == "crash":
         ctx.findings.error(
@@ -112,7 +121,7 @@ def refuse_in_crash(ctx: Context, span: Span, does: str, related: tuple[Label, .
             span,
             "a crashing process stops immediately",
             related=related,
-            advice="do it in `on recover`; only a `ghost var` may record the crash itself",
+            advice=advice,
         )
 
 

@@ -544,6 +544,8 @@ class _ConfigurationBuilder:
             known = self.checked.properties
             if isinstance(item, syntax.Name) and item.name in known:
                 names.add(item.name)
+            elif isinstance(item, syntax.Name) and item.name in self.checked.property_sets:
+                names.update(self.checked.property_sets[item.name])
             else:
                 written = self.checked.source.slice(item.span) if override.span else getattr(item, "name", "?")
                 message = f"there is no property named `{written}`"

@@ -178,6 +178,9 @@ members = st.one_of(
     st.builds(syntax.Helper, identifiers, tuples(parameters), blocks),
     st.builds(syntax.Function, identifiers, tuples(parameters), function_bodies),
 )
+members |= st.builds(
+    syntax.Variants, tuples(st.tuples(small, tuples(members, 1, 2)), 1, 2), st.none() | tuples(members, 1, 1)
+)
 option_names = st.sampled_from(["order", "loss", "cut", "heal", "torn", "crash"]).map(syntax.Identifier)
 policies = st.sampled_from(["drop", "wait"]).map(syntax.Identifier)
 options = st.one_of(
@@ -219,6 +222,7 @@ declarations = st.one_of(
     st.builds(syntax.Mean, identifiers, expressions, expressions),
     st.builds(syntax.TemporalProperty, identifiers, tuples(binders), formulas),
     st.builds(syntax.Tight, identifiers),
+    st.builds(syntax.PropertySet, identifiers, tuples(identifiers)),
     st.builds(syntax.Final, expressions),
     st.builds(syntax.Check, identifiers, tuples(settings_of_checks), expectations),
 )

@@ -52,7 +52,7 @@ def agrees_with_oracle(text, max_states, searches=(("reference", "none"),)):
     except oracle.Undecided:
         return False
     system = system_of(text)
-    assert_same_observations(observations(system, graph.levels), _oracle_observations(graph), text)
+    assert_same_observations(observations(system, graph.levels), oracle_observations(graph), text)
     if not graph.is_complete:
         return False
     limit = 20 * max_states  # dscheck also stores the variables of Byzantine processes
@@ -129,7 +129,7 @@ def oracle_valuation(state):
     return tuple(sorted((name if pid is None else f"{pid}.{name}", _plain(value)) for pid, name, value in variables))
 
 
-def _oracle_observations(graph):
+def oracle_observations(graph):
     def target(edge):
         return valuations.get(edge.target, edge.target)
 
