@@ -22,7 +22,7 @@ class CheckReason(str):
     Attributes:
         violated: the property whose violation the reason begins with; empty if there is none.
         basis: for an unqualified pass, what has established it.
-        warning_line: the source line of the warning that has failed the check under `--strict`, or 0.
+        warning_line: the source line of the doubt or warning that has decided the check, or 0.
         is_out_of_memory: whether the memory limit has left the result unknown.
     """
 

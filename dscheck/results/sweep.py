@@ -1,7 +1,7 @@
 """The results of `dscheck sweep`: one table for each spec, one row for each variation, one cell for each property."""
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import field, replace
 
 from dscheck.base.diagnostics import Diagnostic, Severity
 from dscheck.base.property_kinds import KINDS, Claim
@@ -18,6 +18,7 @@ from dscheck.results.verdict import (
     Caution,
     Outcome,
     Probability,
+    doubt_note,
 )
 
 AS_WRITTEN = "as written"  # The `fault` of a row that adds none.
@@ -126,6 +127,15 @@ class SweepRow:
             if cell.name == name:
                 return cell
         raise KeyError(f"{name}: {self.no_effect or self.refused or self.not_applicable.get(name, 'not checked')}")
+
+
+def with_doubted_cells(row: SweepRow) -> SweepRow:
+    """Make the passes unknown that the doubts of a row concern."""
+    cells = []
+    for cell in row.properties:
+        note = "" if cell.is_goal else doubt_note(cell.name, cell.outcome, row.warnings)
+        cells.append(replace(cell, outcome=Outcome.UNKNOWN, note=note) if note else cell)
+    return replace(row, properties=tuple(cells))
 
 
 def result_word(row: SweepRow, name: str) -> str:

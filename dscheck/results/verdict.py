@@ -16,6 +16,7 @@ from dscheck.results.graph import StateGraph
 from dscheck.results.marked_text import Basis, CheckReason
 from dscheck.results.notebook_display import ShownInNotebooks
 from dscheck.results.spacetime import Diagram
+from dscheck.results.spec_doubts import SpecDoubt
 
 
 class Outcome(StrEnum):
@@ -26,6 +27,9 @@ class Outcome(StrEnum):
     VIOLATED = "violated"
     DEADLOCK = "deadlock"
     UNKNOWN = "unknown"
+
+
+PASSES = frozenset({Outcome.HOLDS, Outcome.HOLDS_WITHIN})
 
 
 @record
@@ -60,6 +64,8 @@ class PropertyResult:
         preempted: whether it is unknown only because the search stopped at a run for another property.
         formula: for a `bound` that has constants, its text with their values in this check, such as
             `sent(Request, Reply) <= 4 * fired(request)`.
+        switched_off: whether it holds only because the constants of the check switch it off, as `FAST = false` does
+            with `FAST implies …`.
     """
 
     name: str
@@ -71,6 +77,7 @@ class PropertyResult:
     depth: int | None = None
     preempted: bool = False
     formula: str = ""
+    switched_off: bool = False
 
 
 @record
@@ -98,24 +105,41 @@ class Statistics:
 
 @record
 class Caution:
-    """A warning attached to a result, for example that an action never ran.
+    """A doubt, a warning or a remark on a result, for example that an action never ran.
 
     Attributes:
-        kind: `vacuity` fails the check under `--strict`; `unconfirmed` makes it unknown; `remark` does neither.
+        kind: a `doubt` makes a pass unknown. Under `--strict`, it or `vacuity` fails the check, and `unconfirmed`
+            makes it unknown. A `remark` changes no verdict.
         text: the message.
         line: the 1-based source line; 0 if there is none.
         detail: for a step or branch that never runs, the false condition with its values in the closest state found.
             For a spec without `final`, the kinds of state in which runs end, one on each line, and a remedy.
+            For a doubt, what to write to settle it.
         setting: the fault that is never used, such as `network.loss`, or the parameter that `--set` has changed.
         why_unused: the reason why no run has that fault.
+        name: the name of a doubt, such as `false-premise`.
+        concerns: the properties that a doubt concerns, or the texts of such claims; empty if it concerns all.
     """
 
-    kind: Literal["vacuity", "remark", "unconfirmed"]
+    kind: Literal["doubt", "vacuity", "remark", "unconfirmed"]
     text: str
     line: int = 0
     detail: str = ""
     setting: str = ""
     why_unused: str = ""
+    name: str = ""
+    concerns: tuple[str, ...] = ()
+
+
+def doubt(kind: SpecDoubt, text: str, line: int = 0, detail: str = "", concerns: Iterable[str] = ()) -> Caution:
+    """Build a doubt. Without a `detail` that shows what to write, it has the statement of its kind."""
+    detail = detail or f"if that is meant, {kind.statement}"
+    return Caution("doubt", text, line, detail, name=kind.value, concerns=tuple(concerns))
+
+
+def as_warning(caution: Caution) -> Caution:
+    """Turn a doubt that cannot affect a result into a warning."""
+    return Caution("vacuity", caution.text, caution.line, caution.detail) if caution.kind == "doubt" else caution
 
 
 @record
@@ -165,7 +189,7 @@ class CheckResult:
         expect: the expectation as written, such as `holds` or `violates mutex in 8 steps`.
         outcome: the combined outcome of all properties.
         reason: what decided the check, or which limit stopped the search.
-        met: whether the expectation is met; None if unknown. Under `--strict`, a vacuity warning makes it false.
+        met: whether the expectation is met; None if unknown. Under `--strict`, a warning makes it false.
         engine: the name of the engine that produced the result.
         assumptions: the assumptions on which the result depends, as sentences.
         assuming: the timers that have timing assumptions. The check is reported as `holds assuming` them.
@@ -181,6 +205,7 @@ class CheckResult:
         routine_notes: those of `notes` that only describe how the result was obtained. Outputs without details list
             all other notes, so a note that qualifies the result is never lost.
         trial: if a limit has stopped the search, the result under the loosest bounds with which one finished quickly.
+        doubt: the name of the first doubt, if nothing but doubts keeps the check from being met.
     """
 
     name: str
@@ -207,6 +232,7 @@ class CheckResult:
     closest: tuple[Counterexample, ...] = ()
     routine_notes: tuple[str, ...] = ()
     trial: Trial | None = None
+    doubt: str = ""
 
 
 ClaimKind = Literal["expect", "forall", "find", "ask", "solve", "query", "given"]
@@ -269,7 +295,7 @@ class BlockResult:
 
     Attributes:
         outcome: holds if every claim is met, violated if any is not, and unknown otherwise.
-        met: whether every claim is met; None if unknown. Under `--strict`, a vacuity warning makes it false.
+        met: whether every claim is met; None if unknown. Under `--strict`, a warning makes it false.
         reason: which claim is not met, and why.
         claims: one result per claim or query.
         diagram: for a `schedule`, its diagram with timestamps.
@@ -281,6 +307,7 @@ class BlockResult:
         notes: remarks on how the block was evaluated.
         warnings: caveats that apply even if the block is met.
         assumptions: what the answers of a `timing` block take for granted, as sentences.
+        doubt: the name of the first doubt, if nothing but doubts keeps the block from being met.
     """
 
     name: str
@@ -298,6 +325,7 @@ class BlockResult:
     notes: tuple[str, ...] = ()
     warnings: tuple[Caution, ...] = ()
     assumptions: tuple[str, ...] = ()
+    doubt: str = ""
 
 
 @record
@@ -396,7 +424,7 @@ class Report(ShownInNotebooks):
         """Return the most severe exit code of all checks and blocks, in the order 4, 130, 2, 1, 3, 0.
 
         Args:
-            strict: count a vacuity warning as an expectation not met, even if the checks ran without `--strict`.
+            strict: count a doubt or a warning as an expectation not met, even if the checks ran without `--strict`.
         """
         codes = {EXIT_MET}
         for file in self.files:
@@ -405,7 +433,8 @@ class Report(ShownInNotebooks):
             for diagnostic in file.diagnostics:
                 if diagnostic.severity == "error":
                     codes.add(EXIT_INTERNAL_ERROR if diagnostic.is_fault else EXIT_INVALID_INPUT)
-            codes.update(check_exit_code(strictly(result) if strict else result) for result in file.questions)
+            for result in file.questions:
+                codes.add(check_exit_code(apply_doubts(result, strict=True) if strict else result))
         return next(code for code in _WORST_FIRST if code in codes)
 
 
@@ -427,18 +456,52 @@ def verdict_code(check: CheckResult | BlockResult) -> int:
 _Result = TypeVar("_Result", bound=CheckResult | BlockResult)
 
 
-def strictly(result: _Result) -> _Result:
-    """Apply `--strict`: a result that is met but has a vacuity warning becomes not met.
+def apply_doubts(result: _Result, *, strict: bool = False) -> _Result:
+    """Return the verdict that remains of a result, given its doubts and, with `strict`, its warnings.
 
-    One that may be vacuous becomes unknown.
+    A doubt makes a pass unknown, with the properties or claims that it concerns. A violation stands, and so does a
+    check that expects one. With `strict`, a doubt or a vacuity warning fails a result that would be met, and an
+    unconfirmed warning makes it unknown.
 
     The verdict is stored in the result, so no output format or saved report needs to know the option.
     """
-    first = {warning.kind: warning for warning in reversed(result.warnings)} if result.met else {}
-    if warning := first.get("vacuity"):
+    first = {warning.kind: warning for warning in reversed(result.warnings)}
+    is_otherwise_met = bool(result.met or result.doubt)
+    if found := first.get("doubt"):
+        if result.met is not False or result.outcome not in PASSES:  # Otherwise its reason is that nothing is violated.
+            result = _with_doubted_parts(result)
+        if result.met and result.outcome in PASSES:
+            reason = CheckReason(found.text, warning_line=found.line)
+            result = replace(result, met=None, outcome=Outcome.UNKNOWN, reason=reason, doubt=found.name)
+    if not (strict and is_otherwise_met):
+        return result
+    if warning := first.get("doubt") or first.get("vacuity"):
         failure = CheckReason(f"{warning.text} (a failure under --strict)", warning_line=warning.line)
         return replace(result, met=False, reason=failure)
     if warning := first.get("unconfirmed"):
-        reason = f"{warning.text} (unknown under --strict)"
-        return replace(result, met=None, outcome=Outcome.UNKNOWN, reason=reason)
+        return replace(result, met=None, outcome=Outcome.UNKNOWN, reason=f"{warning.text} (unknown under --strict)")
     return result
+
+
+def doubt_note(name: str, outcome: Outcome, warnings: Iterable[Caution]) -> str:
+    """Return why the pass of a property, claim or cell is unknown, or an empty string if its outcome stands."""
+    names = (one.name for one in warnings if one.kind == "doubt" and (not one.concerns or name in one.concerns))
+    doubts = ", ".join(dict.fromkeys(names))
+    return f"in doubt ({doubts})" if doubts and outcome in PASSES else ""
+
+
+def _with_doubted_parts(result: _Result) -> _Result:
+    if isinstance(result, BlockResult):
+        claims = []
+        for claim in result.claims:
+            note = doubt_note(claim.text, claim.outcome, result.warnings)
+            claims.append(replace(claim, outcome=Outcome.UNKNOWN, met=None, note=note) if note else claim)
+        return replace(result, claims=tuple(claims))
+    assert isinstance(result, CheckResult)
+    properties = []
+    for prop in result.properties:
+        note = "" if prop.switched_off else doubt_note(prop.name, prop.outcome, result.warnings)
+        if note and prop.note:  # Such as the value of a `chance`.
+            note = f"{note}: {prop.note}"
+        properties.append(replace(prop, outcome=Outcome.UNKNOWN, note=note) if note else prop)
+    return replace(result, properties=tuple(properties))

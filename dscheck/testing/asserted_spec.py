@@ -43,7 +43,7 @@ from dscheck.results.verdict import (
     PropertyResult,
     Report,
     Statistics,
-    strictly,
+    apply_doubts,
 )
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.unclear_calls import settable_names, warn_of_shadowed, warn_or_fail
@@ -203,7 +203,7 @@ class AssertedSpec:
         if not self._truth(file, result, query):
             falsehood = "not always true" if query.kind == "always" else "impossible"
             self._fail(file, replace(result, met=False), f"{name} of {self._path} is {falsehood}")
-        if self._options.strict and not (strict := strictly(replace(result, met=True))).met:
+        if self._options.strict and not (strict := apply_doubts(replace(result, met=True), strict=True)).met:
             self._fail(file, strict, f"{name} of {self._path} is true, but {strict.reason}")
 
     def _truth(self, file: FileResult, result: BlockResult, query: syntax.Query) -> bool:
@@ -265,7 +265,7 @@ class AssertedSpec:
         claims = [*filter(None, false)]
         if not claims:
             self._fail(file, result, f"{self._path} does not violate {name}")
-        if self._options.strict and not (strict := strictly(replace(result, met=True))).met:
+        if self._options.strict and not (strict := apply_doubts(replace(result, met=True), strict=True)).met:
             self._fail(file, strict, f"{name} of {self._path} is false, but {strict.reason}")
         _log_caveats(file, result)
         why = tuple(Reason(claim.text, "false") for claim in claims)

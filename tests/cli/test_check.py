@@ -292,7 +292,7 @@ def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypat
     monkeypatch.setattr(spec_file, "run_check", fails)
     monkeypatch.setattr(spec_file, "read_spec", fails_at_once)
     monkeypatch.setattr("tempfile.mkstemp", no_place)
-    spec = "protocol P\nshared var x: 0..1 = 0\ninvariant i: x == 0\n"
+    spec = "protocol P\nshared var x: 0..1 = 0\nreachable i: x == 0\n"
     checks = [f"check {name}: expect holds\n" for name in ("good", "bad", "last")]
     (tmp_path / "a.dsc").write_text(spec + "".join(checks))
     (tmp_path / "b.dsc").write_text(spec)

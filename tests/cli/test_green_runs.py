@@ -523,7 +523,7 @@ def test_a_pass_for_every_size_lists_the_properties_that_it_leaves_out(dscheck, 
 
 
 def test_assertions_log_the_warnings_of_the_spec(write):
-    spec = write("lamp.dsc", VIOLATED + "const UNUSED = 1\ninvariant sane: Lamp.lit or not Lamp.lit\n")
+    spec = write("lamp.dsc", VIOLATED + "const UNUSED = 1\nstep sane: Lamp.lit != old(Lamp.lit)\n")
     for assertion, name in ((api.assert_holds, "sane"), (api.assert_violates, "dark")):
         with collecting() as texts:
             assertion(spec, name)
@@ -871,8 +871,9 @@ def test_show_and_explore_say_that_the_check_overrides_a_setting(
 
 
 REFINING = (
-    'protocol Idle\nprocess P:\n    var chosen: set[0..1] = {}\nrefines consensus "consensus.dsc":\n'
-    "    Decree.proposed = {}\n    Decree.chosen = P.chosen\nfinal: true\n"
+    "protocol Proposer\nprocess P:\n    var chosen: set[0..1] = {}\n    var proposed: set[0..1] = {}\n"
+    '    action propose when not proposed: proposed = {0}\nrefines consensus "consensus.dsc":\n'
+    "    Decree.proposed = P.proposed\n    Decree.chosen = P.chosen\nfinal: true\n"
 )
 
 
@@ -954,5 +955,5 @@ def test_generated_cases_skip_a_message_that_finds_its_receiver_down(dscheck, wr
 
 def test_heading_shows_the_declared_value_of_a_constant(dscheck, write):
     checks = "check a: GAP = 1 expect holds\ncheck b: GAP = 1 expect holds\ncheck c: expect holds\n"
-    write("gap.dsc", f"protocol P\nconst GAP = 5\nprocess A:\n    var x: 0..GAP = 0\ninvariant i: A.x < GAP\n{checks}")
+    write("gap.dsc", f"protocol P\nconst GAP = 5\nprocess A:\n    var x: 0..GAP = 0\n{checks}")
     assert "GAP=5" in dscheck("check", "gap.dsc")[1].partition("MET")[0]

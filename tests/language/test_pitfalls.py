@@ -11,7 +11,7 @@ import dscheck
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.language.pitfalls import FAILS_STRICT, SUSPICIONS
+from dscheck.language.pitfalls import DOUBTFUL, SUSPICIONS
 from dscheck.language.pitfalls.misspelt_locals import resembles
 from tests.support.fixtures.error_pages import PACKAGE, examples
 from tests.support.oracles.agreement import system_of
@@ -62,7 +62,7 @@ def spec_with(text):
 
 def codes(text):
     warnings = read_spec(SourceFile("p.dsc", spec_with(text))).warnings
-    return " ".join(sorted({warning.code for warning in warnings} & (FAILS_STRICT | SUSPICIONS)))
+    return " ".join(sorted({warning.code for warning in warnings} & (DOUBTFUL | SUSPICIONS)))
 
 
 CASES = {
@@ -244,7 +244,7 @@ def test_similar_names(name, variable, is_similar):
     assert resembles(name, variable) is is_similar
 
 
-@pytest.mark.parametrize("code", sorted((FAILS_STRICT | SUSPICIONS) - {"DS0331"}))
+@pytest.mark.parametrize("code", sorted((DOUBTFUL | SUSPICIONS) - {"DS0331"}))
 def test_a_warning_is_repeated_beside_the_verdict(code, tmp_path):
     [text] = examples(PACKAGE / "language" / "errors" / f"{code}.md", "wrong")
     path = tmp_path / "example.dsc"
@@ -252,7 +252,7 @@ def test_a_warning_is_repeated_beside_the_verdict(code, tmp_path):
     report = dscheck.check(path, workers=1, engine="reference")
     [diagnostic] = report.files[0].diagnostics
     [kind] = (warning.kind for warning in report.checks[0].warnings if warning.text == diagnostic.message)
-    assert kind == ("remark" if code in ("DS0431", "DS0434", "DS0439") else "vacuity")
+    assert kind == ("remark" if code in ("DS0431", "DS0434", "DS0439") else "doubt")
 
 
 @pytest.mark.parametrize(

@@ -175,7 +175,7 @@ def test_symmetry(body, is_symmetric):
 )
 def test_counting_the_set_of_values_fails_strict(body, warns):
     (check,) = check_text(spec(body), CheckOptions(engine="reference", strict=True)).files[0].checks
-    assert any("only once" in warning.text and warning.kind == "vacuity" for warning in check.warnings) == warns
+    assert any("only once" in warning.text and warning.kind == "doubt" for warning in check.warnings) == warns
 
 
 @pytest.mark.second_tier

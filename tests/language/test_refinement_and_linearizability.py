@@ -270,5 +270,5 @@ def test_a_checkpoint_keeps_the_referenced_spec(abstract):
 def test_a_constant_mapping_is_vacuous(tmp_path, end, is_vacuous):
     (tmp_path / "clock.dsc").write_text(ABSTRACT)
     report = check_text(f"{CONCRETE}check c: END = {end} expect holds\n", CheckOptions(), path=str(tmp_path / "a.dsc"))
-    warnings = [warning.text for warning in report.checks[0].warnings if warning.kind == "vacuity"]
+    warnings = [warning.text for warning in report.checks[0].warnings if warning.kind == "doubt"]
     assert warnings == ["hours: no step changes the mapped state"] * is_vacuous

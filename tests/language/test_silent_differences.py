@@ -6,7 +6,7 @@ import pytest
 
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.language.pitfalls import FAILS_STRICT, SUSPICIONS
+from dscheck.language.pitfalls import DOUBTFUL, SUSPICIONS
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.python_classes import Program
 from tests.support.generators.slips import slips_of
@@ -91,4 +91,4 @@ def test_each_kind_of_slip(line, replacement, outcome):
 def test_no_shipped_spec_gets_such_a_warning():
     for path in slips.SHIPPED:
         warnings = read_spec(SourceFile(str(path), path.read_text(encoding="utf-8"))).warnings
-        assert not {warning.code for warning in warnings} & (FAILS_STRICT | SUSPICIONS), path.name
+        assert not {warning.code for warning in warnings} & (DOUBTFUL | SUSPICIONS), path.name

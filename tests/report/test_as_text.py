@@ -8,7 +8,7 @@ import pytest
 from dscheck.report.text.as_text import report_as_text, result_as_text, statistics_line
 from dscheck.report.text.columns import WIDTH, display_width
 from dscheck.report.text.status import TextOptions
-from dscheck.results.verdict import Statistics, strictly
+from dscheck.results.verdict import Statistics, apply_doubts
 
 NAMES = ["blocks", "broken", "empty", "green", "many", "mixed", "sheet", "unknown", "wrong"]
 
@@ -20,7 +20,11 @@ def test_golden(name, samples, golden):
 
 def under_strict(report):
     files = (
-        replace(file, checks=tuple(map(strictly, file.checks)), blocks=tuple(map(strictly, file.blocks)))
+        replace(
+            file,
+            checks=tuple(apply_doubts(one, strict=True) for one in file.checks),
+            blocks=tuple(apply_doubts(one, strict=True) for one in file.blocks),
+        )
         for file in report.files
     )
     return replace(report, files=tuple(files))

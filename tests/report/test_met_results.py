@@ -109,7 +109,11 @@ check plain expect holds
         ("check c: deadlock = false expect holds", {}, "deadlock=false"),
         ("check c expect holds", {"store": "fingerprint"}, "assumes +all above: .*fingerprint"),
         ("reachable far: A.n == 5\ncheck c expect holds within 2 steps", {}, "unknown +far"),
-        ("invariant idle: A.n == 7 implies false\ncheck c expect holds", {}, r"warning .*never true \(<text>:8\)"),
+        (
+            "process B:\n    var on_duty = false\n    action idle when on_duty: pass\ncheck c expect holds",
+            {},
+            r"warning .*never runs \(<text>:10\)",
+        ),
     ],
 )
 def test_the_short_form_of_a_search_states_what_it_rests_on(more, options, expected):

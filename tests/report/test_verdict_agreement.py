@@ -14,7 +14,7 @@ from dscheck.report.serialization.reports import report_from_json
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.differences import differences_as_text
 from dscheck.report.text.traces_as_text import traces_as_text
-from dscheck.results.verdict import Caution, Report, strictly
+from dscheck.results.verdict import Caution, Report, apply_doubts
 from dscheck.traces.finding import TraceOutcome
 from tests.support.fixtures import sample_reports as samples
 from tests.support.fixtures import sample_trace_reports as trace_samples
@@ -46,7 +46,10 @@ def check_reports(draw):
     )
     is_undecided = any(result.met is None for result in (*checks, *blocks))
     if is_strict:
-        checks, blocks = map(strictly, checks), map(strictly, blocks)
+        checks, blocks = (
+            (apply_doubts(one, strict=True) for one in checks),
+            (apply_doubts(one, strict=True) for one in blocks),
+        )
     report = Report(samples.VERSION, (samples.mutex(*checks), samples.sheets(*blocks), *invalid))
     return report, fails, is_undecided or bool(invalid)
 

@@ -80,7 +80,7 @@ def tier_of(name: str, check: str) -> list[pytest.MarkDecorator]:
 def test_check_is_met_with_the_recorded_counts(name: str, check: str, request: pytest.FixtureRequest) -> None:
     result = run_check(name, check)
     assert result.met, result.reason
-    assert [caution.text for caution in result.warnings if caution.kind == "vacuity"] == []
+    assert [caution.text for caution in result.warnings if caution.kind in {"doubt", "vacuity"}] == []
     if request.config.getoption("--update-golden"):
         write_rows(name, {**rows(name), check: row(result)})
     assert row(result) == rows(name).get(check), f"counts/{name}.json says otherwise, or nothing, of {check}"

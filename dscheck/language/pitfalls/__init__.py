@@ -19,10 +19,10 @@ from dscheck.language.pitfalls.existentials import check_existential
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 
-FAILS_STRICT = frozenset(
-    {"DS0331", "DS0340", "DS0429", "DS0432", "DS0433", "DS0435", "DS0436", "DS0437", "DS0438", "DS0445", "DS0499"}
-)
-"""The warnings that say that a result may differ from Python's, or that a property may test nothing."""
+TRIVIAL_FORMULAS = frozenset({"DS0433", "DS0436", "DS0445"})
+"""The warnings that a formula may test nothing."""
+DOUBTFUL = TRIVIAL_FORMULAS | {"DS0331", "DS0340", "DS0429", "DS0432", "DS0435", "DS0437", "DS0438", "DS0499"}
+"""The warnings that make a pass unknown: those, and the ones that say that a result may differ from Python's."""
 SUSPICIONS = frozenset({"DS0431", "DS0434", "DS0439"})
 """The warnings that are also repeated beside each verdict, but change no exit code."""
 

@@ -43,13 +43,13 @@ from dscheck.model_checking.verdicts.block_results import (
 )
 from dscheck.model_checking.verdicts.check_results import skipped_result, with_resume_command
 from dscheck.model_checking.verdicts.expectations import end_text
-from dscheck.model_checking.verdicts.vacuity.detection import ambiguous_settings
+from dscheck.model_checking.verdicts.vacuity.ambiguous_text import ambiguous_settings
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import without_implicit_premises
 from dscheck.model_checking.verdicts.vacuity.initial_goals import InitialGoals
 from dscheck.model_checking.verdicts.vacuity.unordered_values import unordered_iterations
 from dscheck.results.graph import GraphTooLarge
 from dscheck.results.marked_text import concatenate
-from dscheck.results.verdict import BlockResult, CheckResult, FileResult
+from dscheck.results.verdict import BlockResult, CheckResult, FileResult, as_warning
 
 _MAX_WARNINGS = 20
 _UNTRACKED_PREMISES = "not checked: that each `final:` and `forall` is evaluated, as this checkpoint does not record it"
@@ -303,8 +303,15 @@ class SpecFile:
 
             result = decided_by(result, options.only_property)
         ambiguities = (*ambiguous_settings(checked, plan), *unordered_iterations(checked, plan.configuration))
+        if _shows_violation(plan):
+            ambiguities = tuple(map(as_warning, ambiguities))
         warnings = (*ambiguities, *result.warnings)
         return replace(result, warnings=warnings, interrupted=result.interrupted or is_interrupted())
+
+
+def _shows_violation(plan: Plan) -> bool:
+    """Return whether a plan is a scenario that expects a violation. No doubt about the spec's text withholds that."""
+    return plan.scenario is not None and any(isinstance(line, syntax.ScenarioViolates) for line in plan.scenario.lines)
 
 
 def rule_errors(source: SourceFile) -> tuple[Diagnostic, ...]:

@@ -110,7 +110,7 @@ class Attempt:
     @property
     def idle_parts(self) -> list[str]:
         """The warnings about what never happens under its bounds, with their lines."""
-        warnings = [] if self.is_violated else [one for one in self.result.warnings if one.kind == "vacuity"]
+        warnings = [] if self.is_violated else [one for one in self.result.warnings if one.kind in {"doubt", "vacuity"}]
         return [warning.text + (f" (line {warning.line})" if warning.line else "") for warning in warnings]
 
     @property

@@ -11,7 +11,7 @@ from dscheck.language import syntax
 from dscheck.language.blocks.all_schedules import extent_of
 from dscheck.language.blocks.schedules import formulas_of
 from dscheck.language.syntax.traversal import walk
-from dscheck.model_checking.schedules.claims import ClaimContext, assignment, result_of, with_facts
+from dscheck.model_checking.schedules.claims import ClaimContext, assignment, premise_doubt, result_of, with_facts
 from dscheck.model_checking.schedules.drawing import diagram_of
 from dscheck.model_checking.schedules.enumeration import schedules_within
 from dscheck.model_checking.schedules.execution import ClockKind, Execution, clocks_of
@@ -186,7 +186,7 @@ def _size(execution: Execution) -> str:
 
 
 def _vacuity_warnings(source: SourceFile, claims: Sequence[Claim], search: _Search) -> Iterator[Caution]:
-    """Yield a warning for each `forall` that holds although one of its premises is never true."""
+    """Yield a doubt for each `forall` that holds although one of its premises is never true."""
     for number, claim in enumerate(claims):
         premise = next((premise for premise in premises_of(source, claim) if premise in search.unexercised), None)
         if premise is None or search.stopped_by or number in search.decided:
@@ -194,4 +194,4 @@ def _vacuity_warnings(source: SourceFile, claims: Sequence[Claim], search: _Sear
         text = f"no schedule has {len(premise.names)} events, so `{premise.quantifier}` holds vacuously"
         if premise.antecedent:
             text = f"the antecedent `{premise.antecedent}` is false in every schedule"
-        yield Caution("vacuity", text, source.line_of(claim.span))
+        yield premise_doubt(source, claim, premise, text)

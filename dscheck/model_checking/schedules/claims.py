@@ -24,10 +24,11 @@ from dscheck.model_checking.schedules.formulas import (
     value_json,
     value_text,
 )
-from dscheck.model_checking.schedules.vacuity import Claim, premises_of
+from dscheck.model_checking.schedules.vacuity import Claim, Premise, premises_of
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.spacetime import Diagram
-from dscheck.results.verdict import BlockResult, Caution, ClaimKind, ClaimResult
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import BlockResult, Caution, ClaimKind, ClaimResult, doubt
 
 _TUPLES = {1: "event", 2: "pair", 3: "triple"}
 _MAX_SHOWN_WITNESSES = 12
@@ -308,5 +309,14 @@ def _vacuity_warning(
         if not is_true:
             too_few = f"there are fewer than {len(premise.names)} events, so `{premise.quantifier}` holds vacuously"
             text = f"the antecedent `{premise.antecedent}` is never true" if premise.antecedent else too_few
-            return Caution("vacuity", text, place)
+            return premise_doubt(context.source, line, premise, text)
     return None
+
+
+def premise_doubt(source: SourceFile, line: Claim, premise: Premise, text: str) -> Caution:
+    """Return the doubt about a claim whose premise is never true."""
+    kind, remedy = SpecDoubt.EMPTY_RANGE, "add events, or delete the claim"
+    if premise.antecedent:
+        kind = SpecDoubt.FALSE_PREMISE
+        remedy = f"correct it, or if it is meant to be impossible, claim `not ({premise.antecedent})` instead"
+    return doubt(kind, text, source.line_of(line.span), remedy, [source.words(line.span)])

@@ -13,10 +13,11 @@ from dscheck.language.checked import CheckedSpec
 from dscheck.language.dimensions import DURATION, Dimensions
 from dscheck.model_checking.model.constants import Numbers
 from dscheck.model_checking.timing.rounding_remedies import lines_instead
-from dscheck.results.verdict import BlockResult, Caution, ClaimResult
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import BlockResult, ClaimResult, doubt
 
 
-def with_rounding_warning(
+def with_rounding_doubt(
     result: BlockResult,
     checked: CheckedSpec,
     solve: Callable[[Numbers], BlockResult],
@@ -24,7 +25,7 @@ def with_rounding_warning(
     constants: Numbers,
     all_unrounded: Numbers,
 ) -> BlockResult:
-    """Add a warning that fails `--strict` unless the unrounded constants give the same answers.
+    """Add a doubt unless the unrounded constants give the same answers.
 
     Args:
         result: That of the block under `constants`.
@@ -49,9 +50,9 @@ def with_rounding_warning(
     text = f"after rounding down, {' and '.join(values)}; without rounding, {_answer_text(changed[0])}"
     remedies = [line for name in unrounded for line in lines_instead(checked, name, constants, all_unrounded)]
     line = checked.source.line_of(checked.constants[next(iter(unrounded))].span)
-    return replace(
-        result, warnings=(*result.warnings, Caution("vacuity", text, line, "\n".join(dict.fromkeys(remedies))))
-    )
+    concerns = (claim.text for claim in changed if claim.kind != "given")  # Without a schedule, no claim stands.
+    found = doubt(SpecDoubt.ROUNDED_CONSTANT, text, line, "\n".join(dict.fromkeys(remedies)), concerns)
+    return replace(result, warnings=(*result.warnings, found))
 
 
 def _value_text(checked: CheckedSpec, name: str, values: Numbers) -> str:

@@ -18,7 +18,8 @@ from dscheck.model_checking.timing.scope import clocks_of, events_of, readings_o
 from dscheck.model_checking.timing.units import Units
 from dscheck.model_checking.timing.unsat_cores import excluded_by
 from dscheck.results.claims import block_of, claim_of
-from dscheck.results.verdict import BlockResult, Caution, ClaimResult
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import BlockResult, Caution, ClaimResult, doubt
 
 _CONSISTENT = "do the lines of the block contradict each other?"
 _Antecedents = tuple[syntax.Expression, ...]
@@ -120,7 +121,7 @@ def vacuity_warnings(problem: Problem) -> Iterator[Caution]:
         match line:
             case syntax.Expect(condition=claim) | syntax.Query(kind="always", subject=claim, parameter=None):
                 for antecedents in _antecedents(claim, (), definitions):
-                    if warning := _warning(problem, antecedents, problem.source.line_of(line.span)):
+                    if warning := _warning(problem, antecedents, line):
                         yield warning
                         break
 
@@ -140,7 +141,8 @@ def _antecedents(
             yield from _antecedents(definitions[name], outer, definitions)
 
 
-def _warning(problem: Problem, antecedents: _Antecedents, line: int) -> Caution | None:
+def _warning(problem: Problem, antecedents: _Antecedents, claim: syntax.Expect | syntax.Query) -> Caution | None:
+    line = problem.source.line_of(claim.span)
     text = " and ".join(f"`{problem.source.words(antecedent.span)}`" for antecedent in antecedents)
     try:
         formulas = [formula_of(antecedent, problem.scope) for antecedent in antecedents]
@@ -151,7 +153,18 @@ def _warning(problem: Problem, antecedents: _Antecedents, line: int) -> Caution 
             return None
     except Undecided as reason:
         return Caution("remark", f"the vacuity check of {text} is undecided: {reason}", line)
-    return Caution("vacuity", f"the antecedent {text} is false in every schedule", line)
+    left = " and ".join(problem.source.words(antecedent.span) for antecedent in antecedents)
+    remedy = f"correct it, or if it is meant to be impossible, claim `not ({left})` instead"
+    concerns = (problem.source.words(one.span) for one in _lines_resting_on(problem.block, claim))
+    return doubt(SpecDoubt.FALSE_PREMISE, f"the antecedent {text} is false in every schedule", line, remedy, concerns)
+
+
+def _lines_resting_on(block: syntax.Timing, claim: syntax.Expect | syntax.Query) -> Iterator[syntax.Node]:
+    """Yield a claim, and if it is a query, the `expect` lines that name it."""
+    yield claim
+    if isinstance(claim, syntax.Query):
+        name = syntax.Name(claim.name.name)
+        yield from (line for line in block.lines if isinstance(line, syntax.Expect) and name in walk(line))
 
 
 def _is_switch(problem: Problem, antecedent: syntax.Expression) -> bool:

@@ -228,7 +228,7 @@ def _evaluate(checked: CheckedSpec, block: Block, constants: BlockConstants, opt
             above = [block for block in checked.blocks.values() if isinstance(block, syntax.Schedule)]
             return check_all_schedules(checked.source, block, above, options.limits)
         case syntax.Timing():
-            from dscheck.model_checking.timing.rounded_constants import with_rounding_warning
+            from dscheck.model_checking.timing.rounded_constants import with_rounding_doubt
             from dscheck.model_checking.timing.runner import check_timing
             from dscheck.model_checking.timing.units import units_of
 
@@ -237,7 +237,7 @@ def _evaluate(checked: CheckedSpec, block: Block, constants: BlockConstants, opt
 
             read = constants.read_by(block)
             result = solve(read.values)
-            return with_rounding_warning(result, checked, solve, read.values, constants.values, constants.unrounded)
+            return with_rounding_doubt(result, checked, solve, read.values, constants.values, constants.unrounded)
 
 
 def _interrupted_result(block: Block, reason: str) -> BlockResult:

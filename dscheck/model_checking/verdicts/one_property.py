@@ -16,7 +16,8 @@ def decided_by(result: CheckResult, name: str) -> CheckResult:
     refuted = {run.property for run in result.counterexamples}
     properties = without_hidden_runs(with_idle_assumptions_held(result.properties), refuted)
     own = next((prop for prop in properties if prop.name == name), None)
-    warnings = (*result.warnings, *idle_assumption_warnings(properties))
+    relevant = (one for one in result.warnings if not one.concerns or name in one.concerns)
+    warnings = (*relevant, *idle_assumption_warnings(properties))
     result = replace(result, properties=properties, warnings=warnings)
     if own is None or own.outcome is Outcome.UNKNOWN:
         reason: str

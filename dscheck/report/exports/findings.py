@@ -87,8 +87,9 @@ def _of_result(file: FileResult, result: BlockResult | CheckResult) -> Iterator[
             )  # fmt: skip
         return
     notes = (f"note: {note}" for note in result.notes)
+    line = next((one.line for one in result.warnings if result.doubt and one.kind == "doubt"), 0) or result.line
     yield Finding(
-        file.path, result.name, kind, result.name, f"{result.name}: {reason}", result.line, details=details,
+        file.path, result.name, kind, result.name, f"{result.name}: {reason}", line, details=details,
         seconds=seconds, assumptions=tuple(dict.fromkeys((*caveats(result), *notes))),
     )  # fmt: skip
 

@@ -48,7 +48,7 @@ def _check_reason(text: str, runs: Iterable[Counterexample], warnings: Iterable[
     if text.startswith(PROVED_FROM_HISTORIES):
         return CheckReason(text, basis=Basis.HISTORIES)
     violated = next((run.property for run in runs if _begins_with_violation(text, run.property)), "")
-    lines = (warning.line for warning in warnings if warning.kind == "vacuity" and text.startswith(warning.text))
+    lines = (warning.line for warning in warnings if warning.kind != "remark" and text.startswith(warning.text))
     return CheckReason(text, violated, warning_line=next(lines, 0))
 
 

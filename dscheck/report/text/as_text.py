@@ -8,7 +8,7 @@ from dscheck.base.wording import counted
 from dscheck.host.terminal import shell_command
 from dscheck.report.text.assumptions import caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
-from dscheck.report.text.met_results import met_lines, setting_words, usual_settings
+from dscheck.report.text.met_results import met_lines, setting_words, switched_off_text, usual_settings
 from dscheck.report.text.run_ending import deciding_first, deciding_run, uncounted_text, with_length
 from dscheck.report.text.status import (
     ANSWERED,
@@ -162,6 +162,8 @@ def _replay_if_new(result: BlockResult | CheckResult, options: TextOptions) -> s
         return ""
     if options.arguments[:1] not in {("check",), ("schedule",)} or result.interrupted:
         return result.replay
+    if result.doubt:
+        return ""
     if result.outcome is not Outcome.UNKNOWN:
         return "" if options.shows_met else result.replay  # A result on its own has its details.
     dropped = ("--max-", "--timeout", "--reduce", "--engine", "--store", "--disk", "--cluster", "--checkpoint")
@@ -220,7 +222,7 @@ def _check_lines(
     file: FileResult, check: CheckResult, runs: Sequence[Counterexample], options: TextOptions
 ) -> Iterator[Line]:
     room = WIDTH - LEFT
-    if check.met is None:
+    if check.met is None and not check.doubt:  # A doubt is listed below.
         yield from ((None, line) for line in sentence_lines(check.reason, room))
     settings = [printable(f"{key} = {value}") for key, value in check.settings.items()]
     if check.met is False and check.expect not in {"holds", "scenario"}:
@@ -292,6 +294,7 @@ def _property_lines(check: CheckResult, listed: Sequence[PropertyResult]) -> Ite
     failing = "other run-time error" if has_failed else "run-time error"
     for outcome, key in _PROPERTY_ORDER:
         matching = [prop for prop in listed if prop.outcome is outcome and prop.greatest is None]
+        matching = [prop for prop in matching if not prop.switched_off]
         lines: list[str] = []
         for note in dict.fromkeys(["", *(prop.note for prop in matching)]):
             names = list(_property_names([prop for prop in matching if prop.note == note], runs, failing))
@@ -302,6 +305,7 @@ def _property_lines(check: CheckResult, listed: Sequence[PropertyResult]) -> Ite
         yield from keyed(key, lines)
         if outcome is Outcome.UNKNOWN and any(prop.kind == "failure" for prop in matching):
             failing = "other run-time error"
+    yield from keyed("off", sentence_lines(switched_off_text(listed), WIDTH - LEFT - KEY))
     for prop in check.properties:
         if prop.formula and (prop in listed or prop.outcome is Outcome.VIOLATED):
             yield from keyed("bound", sentence_lines(f"{prop.name}: {prop.formula}", WIDTH - LEFT - KEY))

@@ -46,10 +46,11 @@ class Qualifier:
 
 
 def qualifiers(result: CheckResult | BlockResult, *, with_routine: bool = False) -> Iterator[Qualifier]:
-    """Yield a result's assumptions, its warnings and remarks, and its notes, by default except the routine ones."""
+    """Yield a result's assumptions, doubts, warnings, remarks and notes, by default except the routine notes."""
     yield from (Qualifier("assumes", text) for text in result.assumptions)
     for warning in result.warnings:
-        yield Qualifier("remark" if warning.kind == "remark" else "warning", warning.text, warning.line, warning.detail)
+        key = warning.kind if warning.kind in {"doubt", "remark"} else "warning"
+        yield Qualifier(key, warning.text, warning.line, warning.detail)
     routine = result.routine_notes if isinstance(result, CheckResult) and not with_routine else ()
     yield from (Qualifier("note", note) for note in result.notes if note not in routine)
 

@@ -21,7 +21,7 @@ _VERDICTS = frozenset({"possible", "impossible", _ALWAYS, _NOT_ALWAYS})
 
 def block_lines(file: FileResult, block: BlockResult, options: TextOptions) -> Iterator[Line]:
     """Yield the lines for each claim, followed by the block's notes and statistics."""
-    if block.met is not True:
+    if block.met is False or (block.met is None and not block.doubt):  # A doubt is listed below.
         reason = _with_decimals(block.reason)
         yield from ((None, line) for line in sentence_lines(reason, WIDTH - LEFT))
     column = min(_MAX_CLAIM_WIDTH, max((display_width(printable(claim.text)) for claim in block.claims), default=0))

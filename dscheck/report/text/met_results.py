@@ -12,7 +12,7 @@ from dscheck.report.text.run_ending import deciding_run, with_length
 from dscheck.report.text.status import KEY, LEFT, label, qualifier_lines
 from dscheck.report.text.style import Style
 from dscheck.results.marked_text import Basis, as_reason
-from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Outcome
+from dscheck.results.verdict import PASSES, BlockResult, CheckResult, FileResult, Outcome, PropertyResult
 
 _MAX_LISTED_WIDTH = 20  # Properties whose names take more cells are only counted.
 _MAX_SUMMARY_WIDTH = 44  # A longer summary does not widen its column.
@@ -131,7 +131,15 @@ def _qualifiers(result: _Result) -> Iterator[Qualifier]:
                 yield Qualifier("unknown", ": ".join(filter(None, (prop.name, prop.note))))
             elif prop.formula and prop.outcome is Outcome.HOLDS and result.outcome is Outcome.HOLDS:
                 yield Qualifier("bound", prop.name, detail=prop.formula)
+        if result.outcome in PASSES and (text := switched_off_text(result.properties)):
+            yield Qualifier("off", text)
     yield from dict.fromkeys(qualifier.abridged() for qualifier in qualifiers(result))
+
+
+def switched_off_text(properties: Sequence[PropertyResult]) -> str:
+    """Name the properties that the constants switch off, or return an empty string."""
+    names = ", ".join(printable(prop.name) for prop in properties if prop.switched_off)
+    return names and f"{names}, by the constants"
 
 
 def _summary(result: _Result) -> list[str]:
@@ -160,7 +168,9 @@ def _summary(result: _Result) -> list[str]:
 
 def _what_holds(check: CheckResult) -> str:
     held = [prop for prop in check.properties if prop.outcome is Outcome.HOLDS and prop.greatest is None]
-    names = [printable(prop.name) for prop in held if prop.kind not in {"failure", "deadlock"}]
+    names = [
+        printable(prop.name) for prop in held if prop.kind not in {"failure", "deadlock"} and not prop.switched_off
+    ]
     if len(names) == 1:
         return f"{names[0]} holds"
     if names:

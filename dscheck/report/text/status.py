@@ -109,7 +109,7 @@ def qualifier_lines(file: FileResult, qualifier: Qualifier) -> Iterator[Line]:
     """Yield the text of a qualifier with its key and location, followed by each line of its detail."""
     room = WIDTH - LEFT - KEY
     lines = sentence_lines(qualifier.text + (f" ({file.path}:{qualifier.line})" if qualifier.line else ""), room)
-    yield from keyed(qualifier.key, lines, "unsure" if qualifier.key == "warning" else None)
+    yield from keyed(qualifier.key, lines, "unsure" if qualifier.key in {"doubt", "warning"} else None)
     for detail in qualifier.detail.splitlines():
         yield from keyed("", (f"  {line}" for line in _item_lines(detail, room - 2)))
 

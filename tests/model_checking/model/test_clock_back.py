@@ -78,7 +78,7 @@ def test_pass_without_the_fault_states_the_offset_and_the_assumption(setting):
 def test_fault_on_a_clock_without_an_offset_gets_a_warning():
     check = checked(JOURNAL, "clock.offset = 0")
     assert check.met
-    assert [warning.kind for warning in check.warnings] == ["vacuity"]
+    assert [warning.kind for warning in check.warnings] == ["doubt"]
 
 
 @pytest.mark.second_tier

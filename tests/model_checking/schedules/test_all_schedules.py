@@ -161,7 +161,7 @@ def test_a_lost_message_counts_if_a_version_clock_observes_it():
 def test_vacuous_claims_are_reported(claim, expected):
     result = evaluate_lines(claim, extent="processes 1..2, events <= 2")
     assert result.met
-    assert [(warning.kind, warning.text) for warning in result.warnings] == [("vacuity", expected)]
+    assert [(warning.kind, warning.text) for warning in result.warnings] == [("doubt", expected)]
 
 
 def test_expect_lines_with_a_quantifier_are_inherited_or_noted():

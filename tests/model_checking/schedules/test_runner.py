@@ -178,7 +178,7 @@ def test_diagram_shows_only_the_selected_clocks_in_order():
 def test_a_vacuous_formula_is_a_warning(lines, text):
     result = run_schedule(lines)
     assert result.met is True
-    assert [(warning.kind, warning.text) for warning in result.warnings] == [("vacuity", text)]
+    assert [(warning.kind, warning.text) for warning in result.warnings] == [("doubt", text)]
 
 
 @pytest.mark.parametrize("name", ["lamport_worksheet", "vector_worksheet"])

@@ -286,7 +286,7 @@ def test_trace_validation_says_that_it_does_not_check_a_formula(tmp_path):
 def test_quantifier_inside_a_formula_gets_a_warning_if_its_set_is_always_empty(quantifier, is_empty):
     check = checked(COUNTER + "const K = 0\n", f"always ({quantifier})")
     assert check.met
-    warnings = [warning.text for warning in check.warnings if warning.kind == "vacuity"]
+    warnings = [warning.text for warning in check.warnings if warning.kind == "doubt"]
     assert warnings == ([f"f: `{quantifier}` ranges over an empty set"] if is_empty else [])
 
 

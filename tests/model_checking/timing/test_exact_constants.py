@@ -108,7 +108,7 @@ def test_a_small_drift_is_not_rounded_to_zero(definition):
 def test_a_rounded_value_warns_if_the_exact_one_gives_another_answer(text, value, warns):
     block = only_block(text + VALUE)
     assert block.claims[0].value == value
-    assert [warning.kind for warning in block.warnings] == ["vacuity"] * warns
+    assert [warning.kind for warning in block.warnings] == ["doubt"] * warns
 
 
 @pytest.mark.second_tier
@@ -143,10 +143,10 @@ def test_a_rounded_value_that_changes_no_answer_is_silent():
     assert not only_block("const X = 7 / 2\ntiming t:\n    expect X > 1\n").warnings
 
 
-def test_a_pass_that_rests_on_a_rounded_value_fails_strictly(tmp_path):
+def test_a_pass_that_rests_on_a_rounded_value_is_unknown(tmp_path):
     path = tmp_path / "lease.dsc"
     path.write_text(READER.replace("X", "RHO") + "const RHO = 200us / 1s\n" + LEASE, encoding="utf-8")
-    assert run(["check", str(path), "--check", "lease"]) == 0
+    assert run(["check", str(path), "--check", "lease"]) == 3
     assert run(["check", str(path), "--check", "lease", "--strict"]) == 1
 
 

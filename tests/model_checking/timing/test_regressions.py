@@ -237,7 +237,7 @@ def test_a_for_query_over_other_queries_is_right_or_unknown(condition: str, valu
 def test_an_impossible_antecedent_is_vacuous(line: str, is_vacuous: bool) -> None:
     result = solve_block(f"at a\nat b after a by [1, 2]\nlet gap = T(b) - T(a)\n{line}", constants={"MODE": 1})
     assert result.met
-    assert [warning.kind for warning in result.warnings] == ["vacuity"] * is_vacuous
+    assert [warning.kind for warning in result.warnings] == ["doubt"] * is_vacuous
 
 
 @pytest.mark.second_tier

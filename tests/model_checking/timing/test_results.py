@@ -348,4 +348,4 @@ def test_optimum_of_a_product_is_deterministic(goal, value, seed):
 
 def test_a_false_antecedent_is_found_behind_a_name() -> None:
     result = solve_block("at a\nat b after a\nlet safe = T(b) < T(a) implies false\nexpect safe")
-    assert (result.met, [warning.kind for warning in result.warnings]) == (True, ["vacuity"])
+    assert (result.met, [warning.kind for warning in result.warnings]) == (True, ["doubt"])

@@ -108,8 +108,8 @@ process Node:
 def test_premise_that_stops_time_is_vacuous(premise, is_vacuous):
     claim = f"progress p: ({premise}) implies eventually Generator.issued"
     check = first_check(CASES["spin"].replace("eventually issues: Generator.issued", claim))
-    assert check.met
-    assert any(warning.kind == "vacuity" for warning in check.warnings) == is_vacuous
+    assert bool(check.doubt) == is_vacuous != bool(check.met)
+    assert any(warning.kind == "doubt" for warning in check.warnings) == is_vacuous
 
 
 @pytest.mark.second_tier
@@ -133,8 +133,8 @@ network:
 final: Client.tries == 3
 step stays: old(Client.tries == 5) implies Client.tries == 5
 """)
-    assert check.met
-    assert [warning.kind for warning in check.warnings] == ["vacuity", "vacuity"]
+    assert check.doubt
+    assert [warning.kind for warning in check.warnings] == ["doubt", "doubt"]
 
 
 @pytest.mark.second_tier
@@ -270,7 +270,7 @@ def test_generous_deadline_keeps_the_warnings(claim, is_vacuous, monkeypatch):
     text = LATE_BUG + claim
     warnings = first_check(text).warnings
     monkeypatch.setattr(timed_liveness, "STATES_BEFORE_DEADLINES", 2)
-    assert any(warning.kind == "vacuity" for warning in warnings) == is_vacuous
+    assert any(warning.kind == "doubt" for warning in warnings) == is_vacuous
     assert first_check(text).warnings == warnings
 
 

@@ -46,7 +46,8 @@ def report(check, spec=COUNTER, **options):
 @pytest.mark.parametrize(
     ("check", "met"),
     [
-        ("only = {small, busy, grows, two}, constraint P.x < 4 expect holds", True),
+        ("only = {small, grows, two}, constraint P.x < 4 expect holds", True),
+        ("only = busy, constraint P.x < 4 expect holds", None),
         ("only = small, constraint P.x < 5 expect violates small in 5 steps", True),
         ("only = small, constraint P.x < 9, constraint P.x < 4 expect violates small", False),
         ("only = small, constraint P.x < 4 expect deadlock", False),

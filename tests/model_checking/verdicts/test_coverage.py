@@ -30,7 +30,7 @@ IDLE = "process Idle:\n    var idle: bool = true\n"
 
 def warnings(guard="pass", faults=""):
     report = check_text(SPEC.format(guard=guard.replace("\n", "\n        "), faults=faults), CheckOptions())
-    assert report.exit_code() == 0
+    assert report.ok or report.checks[0].doubt
     return [warning.text for warning in report.files[0].checks[0].warnings]
 
 

@@ -31,7 +31,7 @@ def warned(claim, start="= 0", check="expect holds", fair="fair ", selected=()):
     report = check_text(SPEC.format(claim=claim, start=start, check=check, fair=fair), CheckOptions(checks=selected))
     assert report.checks
     return [
-        any(one.kind == "vacuity" and "initial state" in one.text for one in check.warnings) for check in report.checks
+        any(one.kind == "doubt" and "initial state" in one.text for one in check.warnings) for check in report.checks
     ]
 
 

@@ -34,7 +34,7 @@ NONE_BAD = "forall p in Node: not p.bad"
 def dead_branches(body, claim, settings=""):
     text = SPEC.format(body=body.replace(";", "\n        "), claim=claim, settings=settings)
     [check] = dscheck.check_text(text).checks
-    assert check.met
+    assert check.met or check.doubt
     return sum("branch never runs" in warning.text for warning in check.warnings)
 
 

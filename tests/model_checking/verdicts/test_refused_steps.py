@@ -58,7 +58,7 @@ def test_refused(tmp_path, enabled, disabled):
     for label, is_met in ((enabled, False), (disabled, True)):
         path.write_text(f"{SPEC}{label}\n")
         report = dscheck.check(path, checks=["example"])
-        assert [check.met for check in report.checks] == [is_met], str(report)
+        assert [bool(check.met or check.doubt) for check in report.checks] == [is_met], str(report)
 
 
 VALUES = """protocol Values
@@ -143,8 +143,8 @@ def judged(report):
         assert "DS0520" in str(report)
         return "error"
     (result,) = report.checks
-    assert result.met
-    return "warning" if result.warnings else "possible"
+    assert result.met or result.doubt
+    return "warning" if result.doubt else "possible"
 
 
 @pytest.mark.parametrize("values", ["1..LAST", "1..last()", "Small", "{len(P)}"])
@@ -153,7 +153,7 @@ def test_a_parameter_outside_a_range_that_settings_can_change_is_vacuous(values)
     spec = VALUES.replace("record", declarations).replace("k in 1..2", f"k in {values}").replace("k = 1", "k = 2")
     (result,) = dscheck.check_text(f"{spec}refused P[1] go (k = 0)\n", checks="example").checks
     assert [(warning.kind, warning.text) for warning in result.warnings] == [
-        ("vacuity", "`P[1] go (k = 0)` may be refused in every state: no such step was found under these settings")
+        ("doubt", "`P[1] go (k = 0)` may be refused in every state: no such step was found under these settings")
     ]
 
 
@@ -404,7 +404,7 @@ scenario example: faults.crash = 1, faults.torn = true
     refused P {step}
 """
     (result,) = dscheck.check_text(spec, checks="example").checks
-    assert result.met is met
+    assert bool(result.met or result.doubt) is met
 
 
 @pytest.mark.parametrize(
@@ -432,7 +432,7 @@ scenario example:
     refused P go ({choices})
 """
     (result,) = dscheck.check_text(spec, checks="example").checks
-    assert result.met is met
+    assert bool(result.met or result.doubt) is met
 
 
 @pytest.mark.parametrize(

@@ -100,7 +100,7 @@ def test_refusal_that_could_never_fail_is_an_error(step, problem):
 
 def test_refusal_that_the_settings_rule_out_is_vacuous():
     (check,) = report_of(COUNTER, "refused P crashes").checks
-    assert (check.met, [warning.kind for warning in check.warnings]) == (True, ["vacuity"])
+    assert (check.met, [warning.kind for warning in check.warnings]) == (None, ["doubt"])
 
 
 def test_check_cannot_start_after_a_failure():

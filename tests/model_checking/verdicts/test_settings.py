@@ -68,7 +68,7 @@ def test_a_result_says_how_a_setting_was_read(declared, settings, key, value, wa
     report = report_of(declared, settings)
     (result,) = report.checks
     assert result.settings.get(key) == value
-    assert (report.exit_code(), report.exit_code(strict=True)) == (0, 1 if warning else 0)
+    assert (report.exit_code(), report.exit_code(strict=True)) == ((3, 1) if warning else (0, 0))
     assert warning is None or warning in result.warnings[0].text
 
 
@@ -136,7 +136,7 @@ def test_only_the_last_budget_for_cuts_counts_and_the_other_gets_a_warning(last,
     cuts = f"network:\n    cut up to 1 of Server\n    {last}\n"
     text = f"{SPEC}{cuts}invariant whole: forall s in Spare: linked(s, Server)\n"
     (result,) = dscheck.check_text(text, engine="definition").checks
-    assert result.met is met
+    assert result.met is (None if met else False)
     assert f"`cut up to 1 of Server` has no effect, because `{last}` replaces it" in [w.text for w in result.warnings]
 
 

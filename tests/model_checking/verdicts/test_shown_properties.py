@@ -112,14 +112,14 @@ VACUOUS = {
 
 
 def vacuity_of(check):
-    return {(warning.line, warning.text) for warning in check.warnings if warning.kind == "vacuity"}
+    return {(warning.line, warning.text) for warning in check.warnings if warning.kind in {"doubt", "vacuity"}}
 
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("declarations", VACUOUS.values(), ids=VACUOUS)
 def test_a_missed_violation_has_the_warnings_of_a_pass(declarations):
     holds, missed = check_text(IDLE.format(declarations), CheckOptions()).checks
-    assert (holds.met, missed.met) == (True, False)
+    assert (holds.met, missed.met) == (None, False)
     assert vacuity_of(missed) == vacuity_of(holds)
     assert len(vacuity_of(missed)) > 1
 
@@ -157,7 +157,7 @@ def guards_are_respected(seed):
     assert not any(diagnostic.is_fault for diagnostic in file.diagnostics), seed
     assert not any("internal error" in note for check in file.checks for note in check.notes), seed
     holds, missed, found = file.checks
-    assert (holds.met, missed.met, found.met) == (True, False, True), seed
+    assert (bool(holds.met or holds.doubt), missed.met, found.met) == (True, False, True), seed
     assert vacuity_of(missed) == vacuity_of(holds), seed
     return 1
 

@@ -57,7 +57,7 @@ def copy(on_ack, declarations, settings="", **options):
     if "from crashed" not in settings:
         text = text.replace("scenario crashed:\n    Replica[0] crashes\n", "")
     check = check_of(text.replace("Replica[3]", "Replica[2]"), **options)
-    assert check.met
+    assert check.met or check.doubt
     return check
 
 
@@ -70,10 +70,10 @@ def remarks_on_endless_runs(check):
 
 
 FINALS = [
-    (GOES_ON, COPIED, "", ["vacuity"]),
+    (GOES_ON, COPIED, "", ["doubt"]),
     (STOPS, COPIED, "", []),
     # Only the crash ends a run.
-    (GOES_ON, "final: up(Primary) implies Primary.written", CRASH, ["vacuity"]),
+    (GOES_ON, "final: up(Primary) implies Primary.written", CRASH, ["doubt"]),
     (STOPS, "final: up(Primary) implies Primary.written", CRASH, []),
     (GOES_ON, "final: true", "", []),
     (GOES_ON, "final: false", "", []),
@@ -84,14 +84,14 @@ FINALS = [
     (GOES_ON, "final: forall r in Replica: up(r) or r.has_row", "", []),
     # These speak only of the ends after a crash.
     (GOES_ON, "final: up(Primary) or Primary.written or not Primary.written", CRASH, []),
-    (GOES_ON, "final: forall r in Replica: up(r) or r.has_row", "faults.crash.Replica = 1", ["vacuity"]),
+    (GOES_ON, "final: forall r in Replica: up(r) or r.has_row", "faults.crash.Replica = 1", ["doubt"]),
     (GOES_ON, COPIED, "constraint not Primary.written", ["remark"]),
     (STOPS, COPIED, "from crashed, faults.crash.Replica = 1", []),
-    (GOES_ON, COPIED, "from crashed, faults.crash.Replica = 1", ["vacuity"]),
+    (GOES_ON, COPIED, "from crashed, faults.crash.Replica = 1", ["doubt"]),
     # The left side is true in some states, but at no end. That is progress, unless the right side is true there too.
     (STOPS, "final: not Primary.written implies Replica.missing", "", []),
     (STOPS, "final: not Primary.written implies not up(Primary)", "", []),
-    (STOPS, "final: not Primary.written implies not Replica.missing", "", ["vacuity"]),
+    (STOPS, "final: not Primary.written implies not Replica.missing", "", ["doubt"]),
     (STOPS, "final: Primary.written and (not Primary.written implies Replica.missing)", "", []),
     (STOPS, "const BUG = false\nfinal: Primary.written and BUG implies Replica.missing", "", []),
 ]
@@ -147,10 +147,10 @@ check one: expect holds
 """
 
 
-@pytest.mark.parametrize(("guard", "expected"), [("now < limit", []), ("now > limit", ["vacuity"])])
+@pytest.mark.parametrize(("guard", "expected"), [("now < limit", []), ("now > limit", ["doubt"])])
 def test_run_that_ends_by_waiting_too_long(guard, expected):
     check = check_of(TIMED.format(guard=guard))
-    assert check.met
+    assert check.met is (None if expected else True)
     assert final_cautions(check) == expected
 
 
@@ -274,8 +274,8 @@ check one: expect holds
 def test_forall_over_a_set_that_stays_empty(claim, added, warnings):
     text = SETS.format(claim=claim, added=added)
     check = check_of(text.replace("final: true\n", "") if "final:" in claim else text)
-    assert check.met
-    assert sum(warning.kind == "vacuity" for warning in check.warnings) == warnings
+    assert check.met is (None if warnings else True)
+    assert sum(warning.kind == "doubt" for warning in check.warnings) == warnings
 
 
 REFUSAL = """protocol Refusal
@@ -320,7 +320,7 @@ def test_steps_that_only_a_forbidden_branch_causes(branches, claim, also, warnin
     test, then, otherwise = branches
     check = check_of(REFUSAL.format(test=test, then=then, otherwise=otherwise, claim=claim, also=also))
     assert check.met
-    assert sum(warning.kind == "vacuity" for warning in check.warnings) == warnings
+    assert sum(warning.kind == "doubt" for warning in check.warnings) == warnings
 
 
 COUNTER = """protocol Counter
@@ -389,7 +389,7 @@ CRASHES = "faults:\n    crash up to 3 of Node"
 WITH_ZONES = UNTIMED | {"duration": " = 2..3", "rounds": 2, "send": "pass", "faults": CRASHES}
 
 
-@pytest.mark.parametrize(("at_last", "expected"), [("pass", []), ("start beat", ["vacuity"])])
+@pytest.mark.parametrize(("at_last", "expected"), [("pass", []), ("start beat", ["doubt"])])
 @pytest.mark.parametrize(
     ("fields", "reduce"),
     [
@@ -408,7 +408,7 @@ WITH_ZONES = UNTIMED | {"duration": " = 2..3", "rounds": 2, "send": "pass", "fau
 )
 def test_reductions_agree_on_final(fields, reduce, at_last, expected):
     check = check_of(RELAY.format(**fields, at_last=at_last), reduce=reduce)
-    assert check.met
+    assert check.met is (None if expected else True)
     assert final_cautions(check) == expected
 
 

@@ -42,7 +42,7 @@ def report_on(formula, statement="pass", checks="", **options):
 
 
 def warnings_of(report):
-    assert report.ok
+    assert all(check.met or check.doubt for check in report.checks)
     return [one.text for check in report.checks for one in check.warnings if "cannot be false" in one.text]
 
 
@@ -105,11 +105,11 @@ TYPES = "forall n in Node: n.role in {backup, primary, leader} and n.jobs[0] in 
 @pytest.mark.parametrize(
     ("formula", "others", "kind"),
     [
-        pytest.param(TYPES, "", "vacuity", id="alone"),
-        pytest.param("forall n in Node: n.role == n.role", "invariant j: len(chosen.led) < 2", "vacuity", id="slip"),
+        pytest.param(TYPES, "", "doubt", id="alone"),
+        pytest.param("forall n in Node: n.role == n.role", "invariant j: len(chosen.led) < 2", "doubt", id="slip"),
         second_tier("beside an invariant", TYPES, "invariant j: chosen.term < 2", "remark"),
         second_tier("beside a goal", TYPES, "reachable r: chosen.term > 0", "remark"),
-        second_tier("beside its like", TYPES, f"invariant j: {TYPES}", "vacuity"),
+        second_tier("beside its like", TYPES, f"invariant j: {TYPES}", "doubt"),
     ],
 )
 def test_an_invariant_that_restates_types_fails_strict_only_if_nothing_else_can_fail(formula, others, kind):
@@ -164,7 +164,7 @@ def test_the_analyses_survive_what_a_guard_protects(guard, use, form):
     formula = form.format(guard=guard, use=use)
     spec = GUARDED.format(formula=formula.replace("@", ""), claim=formula.replace("@", "c."))
     report = check_text(spec, CheckOptions())
-    assert report.ok
+    assert report.ok or report.checks[0].doubt
     assert not any("internal error" in note for note in report.checks[0].notes)
 
 

@@ -180,7 +180,7 @@ def warnings(body="pass", settings="", guard="true", claim="true"):
 @pytest.mark.parametrize(("body", "order"), ORDER_MATTERS)
 def test_a_construct_that_shows_the_order_gets_a_warning_that_names_it(body, order):
     [warning] = warnings(body)
-    assert warning.kind == "vacuity"
+    assert warning.kind == "doubt"
     assert order in warning.text
 
 
@@ -233,13 +233,13 @@ STATED = "for j in [{}]:;    if j in pending:;        last = j;pending = {{}}"
 @pytest.mark.parametrize(
     ("body", "exit_code", "strict_exit_code"),
     [
-        (LOOP, 0, 1),
+        (LOOP, 3, 1),
         (STATED.format("ack, write"), 0, 0),
         (STATED.format("write, ack"), 1, 1),
         ("choose j in pending:;    last = j, pending -= {j}", 1, 1),
     ],
 )
-def test_the_warning_fails_only_strict_and_its_advice_removes_it(body, exit_code, strict_exit_code):
+def test_the_doubt_makes_the_pass_unknown_and_its_advice_removes_it(body, exit_code, strict_exit_code):
     report = dscheck.check_text(DRAIN.format(body.replace(";", "\n        ")))
     assert (report.exit_code(), report.exit_code(strict=True)) == (exit_code, strict_exit_code)
 
@@ -271,6 +271,6 @@ def test_the_loops_of_a_refined_spec_count(tmp_path):
     (tmp_path / "concrete.dsc").write_text(CONCRETE, encoding="utf-8")
     compared, alone = dscheck.check(tmp_path / "concrete.dsc").checks
     [warning] = compared.warnings
-    assert (warning.kind, warning.line) == ("vacuity", 7)
+    assert (warning.kind, warning.line) == ("doubt", 7)
     assert "line 6 of abstract.dsc" in warning.text
     assert not alone.warnings

@@ -6,7 +6,7 @@ import pytest
 
 import dscheck
 from dscheck.model_checking.verdicts.running_check import RunningCheck
-from dscheck.results.verdict import strictly
+from dscheck.results.verdict import apply_doubts
 from tests.support.fixtures.tiered_cases import one_healthy
 
 SPEC = """protocol Store
@@ -56,7 +56,7 @@ def result_of(declared, settings):
     ),
 )
 def test_an_unused_fault_gets_a_warning(declared, settings, unused):
-    warnings = [warning.text for warning in result_of(declared, settings).warnings if warning.kind == "vacuity"]
+    warnings = [warning.text for warning in result_of(declared, settings).warnings if warning.kind == "doubt"]
     assert [text.partition(" is never used")[0] for text in warnings] == unused
 
 
@@ -216,7 +216,7 @@ final: true
 def test_a_fault_is_judged_although_the_unreduced_state_space_exceeds_the_limit(settings, unused):
     text = f"{WIDE}check c: {settings} expect holds\n"
     (result,) = dscheck.check_text(text, reduce="symmetry", max_states=100).checks
-    assert result.met
+    assert result.met is (None if unused else True)
     assert not [note for note in result.notes if "not checked" in note]
     assert [one.text.split()[0] for one in result.warnings if "never used" in one.text] == unused
 
@@ -226,7 +226,7 @@ def test_a_fault_gets_a_warning_if_a_limit_stops_the_search_for_it(monkeypatch):
     monkeypatch.setattr(RunningCheck, "probe", lambda check, system, goal, _: probe(check, system, goal, 5))
     (result,) = dscheck.check_text(f"{WIDE}check c: network.loss = 1 expect holds\n").checks
     assert result.met
-    assert not strictly(result).met
+    assert not apply_doubts(result, strict=True).met
     assert [one.text for one in result.warnings if one.kind == "vacuity"] == [
         "network.loss may never be used: a limit stopped the search for it"
     ]
@@ -254,4 +254,4 @@ check c: expect holds
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert ("unconfirmed", 11) in [(warning.kind, warning.line) for warning in result.warnings]
-    assert strictly(result).met is None
+    assert apply_doubts(result, strict=True).met is None

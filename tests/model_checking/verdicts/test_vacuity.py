@@ -169,9 +169,11 @@ HIDING = {
 def test_unexercised_parts_are_reported(body: str, expected: list[str]) -> None:
     report = dscheck.check_text(f"protocol P\n{body}check all: expect holds\n")
     (check,) = report.checks
-    assert check.met, str(report)
-    assert sorted(warning.text for warning in check.warnings if warning.kind == "vacuity") == sorted(expected)
-    assert report.exit_code() == 0
+    assert check.met or check.doubt, str(report)
+    assert sorted(warning.text for warning in check.warnings if warning.kind in {"doubt", "vacuity"}) == sorted(
+        expected
+    )
+    assert report.exit_code() == (3 if any(warning.kind == "doubt" for warning in check.warnings) else 0)
     assert report.exit_code(strict=True) == (1 if expected else 0)
 
 

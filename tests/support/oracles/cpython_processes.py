@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.language.pitfalls import FAILS_STRICT
+from dscheck.language.pitfalls import DOUBTFUL
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
 from dscheck.model_checking.semantics.step import initial_states, transitions
@@ -38,9 +38,7 @@ def outcome_of(program):
         system = system_of(text)
     except SpecError:
         return REFUSED
-    has_warning = any(one.code in FAILS_STRICT for one in warnings) or any(
-        "rounded" in one for one in system.assumptions
-    )
+    has_warning = any(one.code in DOUBTFUL for one in warnings) or any("rounded" in one for one in system.assumptions)
     if first_difference(program, system):
         return WARNED if has_warning else DIFFERS
     return WARNED_IN_VAIN if has_warning else AGREES

@@ -10,6 +10,7 @@ import dscheck
 from dscheck.cli.commands import run
 from dscheck.host.terminal import split_command
 from dscheck.model_checking.verdicts.hidden_runs import NEVER_DELAYED
+from tests.support.fixtures.doubted import is_unviolated
 
 PASSES = {"holds", "holds_within"}
 
@@ -28,7 +29,7 @@ def compare_cells(path: Path, check, *, max_states, timeout=None, vary=None) -> 
         for cell in row.properties:
             if cell.outcome == "violated":
                 counts[_replayed(cell, max_states)] += 1
-        held = [cell for cell in row.properties if cell.outcome in PASSES and not cell.is_goal]
+        held = [cell for cell in row.properties if is_unviolated(cell) and not cell.is_goal]
         for cell in held:
             if cell.kind not in {"failure", "assumption"}:
                 counts[_checked_alone(path, check, row, cell, limits)] += 1
@@ -68,7 +69,7 @@ def _checked_alone(path, check, row, cell, limits):
         # A check rejects an assumption that has no effect, and a sweep only warns.
         violated = {name for name in violated if outcomes[name].note != NEVER_DELAYED}
         assert not violated, f"{cell.replay}\n{report}"
-        if cell.name in outcomes and outcomes[cell.name].outcome in PASSES:
+        if cell.name in outcomes and is_unviolated(outcomes[cell.name]):
             assert (outcomes[cell.name].greatest is None) == (cell.greatest is None)
             if cell.greatest is not None:
                 assert float(outcomes[cell.name].greatest.low) <= float(cell.greatest.high), cell.replay

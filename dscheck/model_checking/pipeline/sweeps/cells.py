@@ -34,7 +34,7 @@ from dscheck.model_checking.verdicts.hidden_runs import (
     with_idle_assumptions_held,
     without_hidden_runs,
 )
-from dscheck.model_checking.verdicts.vacuity.detection import ambiguous_settings
+from dscheck.model_checking.verdicts.vacuity.ambiguous_text import ambiguous_settings
 from dscheck.model_checking.verdicts.vacuity.initial_goals import InitialGoals
 from dscheck.model_checking.verdicts.vacuity.triggers import unchecked_endless_timers
 from dscheck.model_checking.verdicts.vacuity.unordered_values import unordered_iterations

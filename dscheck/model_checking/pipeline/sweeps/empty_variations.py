@@ -1,4 +1,4 @@
-"""Warns about rows that vary less than their labels suggest.
+"""Doubts about rows that vary less than their labels suggest.
 
 Each of these rows holds, but only because nothing new happens in it:
 
@@ -16,7 +16,8 @@ from dscheck.model_checking.model.system import System
 from dscheck.model_checking.pipeline.lowering import lower_plan
 from dscheck.model_checking.pipeline.sweeps.rows import Origin, PlannedRow
 from dscheck.model_checking.semantics.step import initial_sample, transitions
-from dscheck.results.verdict import Caution
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import Caution, doubt
 
 _MAX_STATES = 1_000  # That faults alone reach after a scenario. With more, there is no warning.
 
@@ -36,14 +37,22 @@ def standstill_warnings(system: System) -> Iterator[Caution]:
                 seen.add(step.successor)
                 states.append(step.successor)
     if sample.is_complete:
-        yield Caution("vacuity", f"no step of the protocol follows scenario {system.starts_from}")
+        yield doubt(
+            SpecDoubt.EMPTY_VARIATION,
+            f"no step of the protocol follows scenario {system.starts_from}",
+            detail="start from another scenario",
+        )
 
 
 def idle_constant_warnings(origin: Origin, rows: Sequence[PlannedRow]) -> Iterator[Caution]:
     """Warn about each varied constant whose values all give the same system, in these rows that have run."""
     for key in dict.fromkeys(key for row in rows for key in row.varied):
         if key in origin.checked.constants and _changes_nothing(origin, key, rows):
-            yield Caution("vacuity", f"{key} changes nothing: all its values give the same steps and properties")
+            yield doubt(
+                SpecDoubt.EMPTY_VARIATION,
+                f"{key} changes nothing: all its values give the same steps and properties",
+                detail=SpecDoubt.EMPTY_VARIATION.statement,
+            )
 
 
 def _changes_nothing(origin: Origin, key: str, rows: Sequence[PlannedRow]) -> bool:

@@ -26,7 +26,7 @@ from dscheck.model_checking.pipeline.sweeps.cells import RowCheck, decide_row, u
 from dscheck.model_checking.pipeline.sweeps.rows import Origin, PlannedRow, Settings, refused
 from dscheck.model_checking.pipeline.sweeps.timing_rows import evaluate_row, unevaluated_row
 from dscheck.model_checking.verdicts.block_results import BlockConstants, ProofCache
-from dscheck.results.sweep import SweepRow
+from dscheck.results.sweep import SweepRow, with_doubted_cells
 from dscheck.results.verdict import Outcome
 
 _MIN_QUEUE = 1_000  # Narrower levels give further threads nothing to do.
@@ -71,7 +71,7 @@ class RowSearcher:
             with internal_errors.catching(origin.checked.source, check.plan.line):
                 if origin.block is not None:
                     return FinishedRow(evaluate_row(origin.checked, origin.block, check.options, observer, heading))
-                return FinishedRow(_unless_never_used(decide_row(check, heading), row))
+                return FinishedRow(with_doubted_cells(_unless_never_used(decide_row(check, heading), row)))
         except SpecError as error:
             row = refused(row, error)
             return FinishedRow(row.heading, row.errors)

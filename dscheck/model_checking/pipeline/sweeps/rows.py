@@ -31,8 +31,9 @@ from dscheck.model_checking.model.plans import (
 from dscheck.model_checking.model.settings import Configuration, configure, full_key
 from dscheck.model_checking.model.varied_values import varied_values
 from dscheck.model_checking.verdicts.block_results import configure_blocks
+from dscheck.results.spec_doubts import SpecDoubt
 from dscheck.results.sweep import AS_WRITTEN, SweepRow
-from dscheck.results.verdict import Caution
+from dscheck.results.verdict import Caution, doubt
 
 _OUT_OF_RANGE = "DS0503"  # The range of a constant may depend on the other values of a row.
 _LARGE_SIZE = 100  # Stands for `every` in questions about budgets.
@@ -247,7 +248,11 @@ def derived_budget_warnings(origin: Origin, row: PlannedRow) -> Iterator[Caution
     for key in budgets:
         is_overridden = row.heading.fault and key in row.heading.settings
         if not is_overridden and (reason := _why_without_effect(origin, plan, key)):
-            yield Caution("vacuity", f"no run uses up {key}={row.heading.derived[key]}: {reason}")
+            yield doubt(
+                SpecDoubt.EMPTY_VARIATION,
+                f"no run uses up {key}={row.heading.derived[key]}: {reason}",
+                detail=SpecDoubt.EMPTY_VARIATION.statement,
+            )
 
 
 def refused(row: PlannedRow, error: SpecError) -> PlannedRow:

@@ -20,7 +20,7 @@ from dscheck.model_checking.pipeline.sweeps.empty_variations import idle_constan
 from dscheck.model_checking.pipeline.sweeps.row_tasks import FinishedRow, RowSearcher, RowTask
 from dscheck.model_checking.pipeline.sweeps.rows import Origin, PlannedRow, derived_budget_warnings, with_derived_values
 from dscheck.model_checking.pipeline.sweeps.tables import PlannedTable, finished_table, plan_table, table_with_rows
-from dscheck.results.sweep import SweepReport, SweepRow, SweepTable
+from dscheck.results.sweep import SweepReport, SweepRow, SweepTable, with_doubted_cells
 from dscheck.results.verdict import Caution
 from dscheck.version import version
 
@@ -148,7 +148,7 @@ def _bisected(table: PlannedTable, bisection: Bisection, runner: _Runner) -> tup
 
 
 def _with_variation_warnings(runner: _Runner, planned: Sequence[PlannedRow], rows: list[SweepRow]) -> list[SweepRow]:
-    """Add the warnings that take several rows to see."""
+    """Add the doubts that take several rows to see."""
     origin = runner.origin
     if origin.block is not None:
         return rows
@@ -157,7 +157,8 @@ def _with_variation_warnings(runner: _Runner, planned: Sequence[PlannedRow], row
         with suppress(LimitReached), guarded(runner.options.limits):
             ran = [plan for plan, row in zip(planned, rows, strict=True) if row.properties]
             idle += idle_constant_warnings(origin, ran)
-    return [
-        replace(row, warnings=(*row.warnings, *derived_budget_warnings(origin, plan), *idle)) if row.properties else row
-        for plan, row in zip(planned, rows, strict=True)
-    ]
+    finished = []
+    for plan, row in zip(planned, rows, strict=True):
+        doubts = (*derived_budget_warnings(origin, plan), *idle) if row.properties else ()
+        finished.append(with_doubted_cells(replace(row, warnings=(*row.warnings, *doubts))))
+    return finished

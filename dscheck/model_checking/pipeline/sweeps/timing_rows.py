@@ -10,7 +10,7 @@ from dscheck.language.formatting.nodes import format_node
 from dscheck.language.inputs import overrides_of
 from dscheck.model_checking.verdicts.block_results import configure_blocks, evaluate_blocks
 from dscheck.results.sweep import SweepCell, SweepRow
-from dscheck.results.verdict import Outcome
+from dscheck.results.verdict import Outcome, apply_doubts
 
 
 def evaluate_row(
@@ -22,6 +22,7 @@ def evaluate_row(
     (result,) = evaluate_blocks(checked, [configured], constants, options, observer, stopped=False)
     if result.interrupted:
         return replace(unevaluated_row(checked, block, options, heading, "interrupted"), interrupted=True)
+    result = apply_doubts(result)
     cells = []
     for claim in result.claims:
         if claim.kind == "given" and claim.met is False:

@@ -47,7 +47,8 @@ from dscheck.model_checking.verdicts.scenarios.process_names import with_numbere
 from dscheck.model_checking.verdicts.scenarios.step_patterns import Fit, StepMatcher, StepPattern, tokens_of
 from dscheck.model_checking.verdicts.timed_runs import shows_in_real_time, with_real_times
 from dscheck.results.counterexample import Reason, Step
-from dscheck.results.verdict import Caution, CheckResult, Outcome, Statistics
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import Caution, CheckResult, Outcome, Statistics, doubt
 
 _MAX_SUGGESTIONS = 8
 
@@ -213,13 +214,14 @@ class _Replay:
                 raise _Unmet(scenario.span, f"the last step fails, which violates {violated[0]}", run)
 
     def vacuous_refusals(self, checked: CheckedSpec, scenario: syntax.Scenario) -> Iterator[Caution]:
-        """Warn about the `refused` lines that match no instance of any rule."""
+        """Yield a doubt for the `refused` lines that match no instance of any rule."""
         for line in scenario.lines:
             if not isinstance(line, syntax.ScenarioRefused):
                 continue
             if not can_denote_step(checked, self._system, self._matcher.parse(line.text)):
                 text = f"`{line.text}` may be refused in every state: no such step was found under these settings"
-                yield Caution("vacuity", text, self._system.source.line_of(line.span))
+                remedy = SpecDoubt.UNKNOWN_REFUSAL.statement
+                yield doubt(SpecDoubt.UNKNOWN_REFUSAL, text, self._system.source.line_of(line.span), remedy)
 
     def _violating(self, name: str) -> list[_Candidate]:
         return [one for one in self.candidates if name in one.violated]

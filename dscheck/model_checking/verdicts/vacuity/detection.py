@@ -1,4 +1,4 @@
-"""Vacuity detection: steps and branches that never run, antecedents that are never true, and ignored settings.
+"""Vacuity detection: steps and branches that never run, which are warnings, and antecedents that are never true.
 
 The implications tested are those that a property asserts, also under `forall`, `and` or a function call. For `final`,
 see `endless_runs`. If a limit stops the search for a true antecedent or a branch, the result has a note. If it stops
@@ -6,24 +6,18 @@ the search for a fault, that is a warning. An unused fault is not reported if a 
 and neither is a channel that never fills.
 """
 
-from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.property_kinds import KINDS, Claim
 from dscheck.base.source import on_one_line
 from dscheck.language import syntax
-from dscheck.language.checked import CheckedSpec
-from dscheck.language.configuration import IMPLICIT
-from dscheck.language.pitfalls import FAILS_STRICT, SUSPICIONS
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.read_sets import reads_in
 from dscheck.model_checking.model.analysis.traversal import conjuncts
 from dscheck.model_checking.model.expressions import Expression
 from dscheck.model_checking.model.lowering.context import TRUE
-from dscheck.model_checking.model.plans import Plan
-from dscheck.model_checking.model.settings import declared_settings, full_key
 from dscheck.model_checking.model.system import Property, Rule, System
 from dscheck.model_checking.model.temporal import Compound, range_test, subformulas
 from dscheck.model_checking.search.exploration import Exploration
@@ -32,8 +26,10 @@ from dscheck.model_checking.verdicts.expectations import is_vacuity_due
 from dscheck.model_checking.verdicts.vacuity.endless_runs import final_cautions
 from dscheck.model_checking.verdicts.vacuity.follow_up_searches import AT_START, MAPPING_CHANGES
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import HAS_ELEMENT, empty_range_text
+from dscheck.model_checking.verdicts.vacuity.remedies import leaving_out
 from dscheck.model_checking.verdicts.vacuity.triggers import Side, elif_after, never_runs, switched_on, triggers_in
-from dscheck.results.verdict import Caution, Outcome
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import Caution, Outcome, doubt
 
 if TYPE_CHECKING:
     from dscheck.model_checking.verdicts.vacuity.near_misses import NearMisses
@@ -66,6 +62,19 @@ def cautions(
             if side not in forbidden
         ),
     ]
+    warnings += _false_premises(system, exploration)
+    if system.starts_midway:  # The scenario has usually completed some phases of the protocol.
+        warnings = [_as_remark(warning, "after the scenario, ") for warning in warnings]
+    warnings += final_cautions(system, exploration)
+    return tuple(sorted(warnings, key=lambda caution: (caution.line, caution.text)))
+
+
+def _as_remark(warning: Caution, prefix: str) -> Caution:
+    return Caution("remark", prefix + warning.text, warning.line, "" if warning.kind == "doubt" else warning.detail)
+
+
+def _false_premises(system: System, exploration: Exploration) -> Iterator[Caution]:
+    """Yield a doubt for each premise that is never true, except those of `final:`."""
     properties = {item.name: item for item in system.properties}
     at_ends = {(item.name, text) for item in system.properties if item.kind == "final" for text, _ in item.antecedents}
     for name, text in exploration.unexercised:
@@ -74,28 +83,27 @@ def cautions(
         if exploration.kinds[name] == "assumption":
             continue  # An unused assumption is reported as a violation instead.
         item = properties.get(name)
-        line = system.source.line_of(None if item is None else item.span)
-        if text == MAPPING_CHANGES:
-            warnings.append(Caution("vacuity", f"{name}: no step changes the mapped state", line))
-            continue
-        if text.startswith(AT_START):
-            left = on_one_line(text.removeprefix(AT_START))
-            problem = f"its left side `{left}` is false at the start of every run, and is evaluated only there"
-            warnings.append(Caution("vacuity", f"{name}: {problem}", line, _IN_EVERY_STATE))
-            continue
         if item is not None and _switched_off(system, item, dict(item.antecedents).get(text, TRUE)):
             continue
-        if text.startswith(HAS_ELEMENT):
-            if sum(other == name for other, _ in exploration.unexercised) == 1:  # Otherwise a left side is the cause.
-                empty = f"{empty_range_text(text)}, so its `forall` checks nothing"
-                warnings.append(Caution("vacuity", f"{name}: {empty}", line))
-            continue
-        what = f"`{text}`" if text == "quiet" else f"its left side `{on_one_line(text)}`"
-        warnings.append(Caution("vacuity", f"{name}: {what} is never true", line))
-    if system.starts_midway:  # The scenario has usually completed some phases of the protocol.
-        warnings = [replace(warning, kind="remark", text=f"after the scenario, {warning.text}") for warning in warnings]
-    warnings += final_cautions(system, exploration)
-    return tuple(sorted(warnings, key=lambda caution: (caution.line, caution.text)))
+        kind, remedy = SpecDoubt.FALSE_PREMISE, leaving_out(system, name)
+        if text == MAPPING_CHANGES:
+            kind, problem = SpecDoubt.MAPPING_NEVER_CHANGES, "no step changes the mapped state"
+            remedy = f"map the variables that the steps change; {remedy}"
+        elif text.startswith(AT_START):
+            left = on_one_line(text.removeprefix(AT_START))
+            problem = f"its left side `{left}` is false at the start of every run, and is evaluated only there"
+            remedy = _IN_EVERY_STATE
+        elif text.startswith(HAS_ELEMENT):
+            if sum(other == name for other, _ in exploration.unexercised) > 1:  # A left side is the cause.
+                continue
+            kind, problem = SpecDoubt.EMPTY_RANGE, f"{empty_range_text(text)}, so its `forall` checks nothing"
+            remedy = f"look for the step that should fill the set; {remedy}"
+        else:
+            left = on_one_line(text)
+            problem = "`quiet` is never true" if text == "quiet" else f"its left side `{left}` is never true"
+            unreachable = f"if it is meant to be unreachable, state `not ({left})` in an invariant instead"
+            remedy = f"look for the step that should make it true; {unreachable}\n{remedy}"
+        yield doubt(kind, f"{name}: {problem}", system.source.line_of(item and item.span), remedy, [name])
 
 
 def _switched_off(system: System, item: Property, left: Expression) -> bool:
@@ -116,9 +124,13 @@ def _without_instances(system: System) -> Iterator[Caution]:
         is_tested = item.claim is Claim.LIVENESS and item.kind != "progress"
         line = system.source.line_of(item.span)
         if is_tested and not any(_may_apply(system, instance.as_written.left) for instance in item.instances):
-            yield Caution("vacuity", f"{item.name}: it has no instances, because its set is empty", line)
+            problem = "it has no instances, because its set is empty"
         elif quantifier := _empty_quantifier(system, item):
-            yield Caution("vacuity", f"{item.name}: `{quantifier}` ranges over an empty set", line)
+            problem = f"`{quantifier}` ranges over an empty set"
+        else:
+            continue
+        remedy = f"correct the set; {leaving_out(system, item.name)}"
+        yield doubt(SpecDoubt.EMPTY_RANGE, f"{item.name}: {problem}", line, remedy, [item.name])
 
 
 def _empty_quantifier(system: System, item: Property) -> str | None:
@@ -248,77 +260,3 @@ def _unused_branch(system: System, side: Side, line: int, near_misses: _Details)
     text = never_runs(system, side)
     detail = near_misses().of_branch(number) if near_misses else ""
     return Caution("vacuity", text, line, "\n".join(filter(None, (detail, _MUST_NOT_RUN))))
-
-
-def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
-    """Warn about settings without effect, a `total … of P` that limits more than `P`, and ambiguous result names."""
-    yield from _ignored(checked, plan)
-    yield from _built_in_names(checked, plan)
-    yield from _repeated_warnings(checked)
-    overridden = {full_key(checked, override.name) for override in plan.overrides}
-    declared = [(key, option) for key, option in declared_settings(checked) if key not in overridden]
-    yield from _replaced(checked, declared)
-    total = dict(declared).get("faults.total")
-    if total and total.process and _has_faults_outside(plan, total.process.name):
-        text = f"`{checked.source.words(total.span)}` is read as a limit on all faults together"
-        yield Caution("vacuity", f"{text}; remove `of {total.process.name}`", checked.source.line_of(total.span))
-    name = plan.name.partition("[")[0]
-    own = plan.scenario or next((check for check in checked.checks if check.name.name == name), None)
-    # `every` wins wherever it stands.
-    settings = sorted(own.settings if own else (), key=lambda setting: setting.value == syntax.Name("every"))
-    keys = (full_key(checked, ".".join(part.name for part in setting.key)) for setting in settings)
-    yield from _replaced(checked, zip(keys, settings, strict=True))
-
-
-def _ignored(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
-    durations = plan.configuration.durations
-    affected = {*durations.monotonic, *(owner for owner, _ in durations.timers)}
-    for name, info in checked.processes.items():
-        if info.drift is not None and name in durations.drift and name not in affected:
-            text = f"`clock drift` has no effect, because no timer of {name} has a duration"
-            yield Caution("vacuity", text, checked.source.line_of(info.drift.span))
-    for override in plan.overrides:
-        line = checked.source.line_of(override.span) if override.span else plan.line
-        if override.name.startswith("only."):
-            yield Caution("vacuity", f"`{override.name}` has no effect; write `only = {{…}}`", line)
-        elif override.name == "network.full" and plan.configuration.capacity is None:
-            yield Caution("vacuity", "`network.full` has no effect without a `network.capacity`", line)
-        elif override.name == "network.on_cut" and not _mentions_cuts(plan):
-            yield Caution("vacuity", "`network.on_cut` has no effect without a `network.cut`", line)
-
-
-def _mentions_cuts(plan: Plan) -> bool:
-    """Return whether links can fail, or the check turns that off on purpose with `network.cut = 0`."""
-    return bool(plan.configuration.cut) or any(override.name == "network.cut" for override in plan.overrides)
-
-
-def _repeated_warnings(checked: CheckedSpec) -> Iterator[Caution]:
-    """Attach to the result those of the compiler's warnings that put it in doubt."""
-    for warning in checked.warnings:
-        if warning.code in FAILS_STRICT:
-            yield Caution("vacuity", warning.message, checked.source.line_of(warning.span))
-        elif warning.code in SUSPICIONS:
-            yield Caution("remark", warning.message, checked.source.line_of(warning.span))
-
-
-def _built_in_names(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
-    only = plan.configuration.only
-    for name in (*IMPLICIT, "deadlock"):
-        if name in checked.properties and (only is None or name in only):
-            text = f"`{name}` is also a built-in property, and is reported as violated if either is; rename it"
-            yield Caution("vacuity", text, checked.source.line_of(checked.properties[name].span))
-
-
-def _replaced(checked: CheckedSpec, entries: Iterable[tuple[str, syntax.Node]]) -> Iterator[Caution]:
-    source = checked.source
-    latest: dict[str, syntax.Node] = {}
-    for key, node in entries:
-        if earlier := latest.get(key):
-            text = f"`{source.words(earlier.span)}` has no effect, because `{source.words(node.span)}` replaces it"
-            yield Caution("vacuity", text, source.line_of(earlier.span))
-        latest[key] = node
-
-
-def _has_faults_outside(plan: Plan, process: str) -> bool:
-    settings = plan.configuration
-    return bool(settings.counted_network_faults() or settings.faulty_sets() - {process})

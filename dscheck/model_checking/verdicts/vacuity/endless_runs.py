@@ -42,7 +42,8 @@ from dscheck.model_checking.verdicts.vacuity.implicit_premises import (
     with_all_up,
 )
 from dscheck.model_checking.verdicts.vacuity.triggers import trigger_of, unchecked_endless_timers
-from dscheck.results.verdict import Caution, Outcome
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import Caution, Outcome, doubt
 
 _NO_END = (DEADLOCK, RUN_ENDS)  # is in `Exploration.unexercised` if the search has found no end
 _MAX_TIMERS = 2
@@ -129,7 +130,7 @@ def final_cautions(system: System, exploration: Exploration) -> Iterator[Caution
     if exploration.statistics.pruned:  # The ends may lie beyond the constraint.
         yield Caution("remark", f"under the constraint, {text}", line)
     else:
-        yield Caution("vacuity", text, line, detail)
+        yield doubt(SpecDoubt.FINAL_NOT_EVALUATED, text, line, detail, [DEADLOCK])
 
 
 def endless_run_remarks(system: System, exploration: Exploration) -> Iterator[Caution]:

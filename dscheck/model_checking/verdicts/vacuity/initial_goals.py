@@ -21,7 +21,8 @@ from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.model_checking.semantics.step import initial_sample
 from dscheck.model_checking.verdicts.unfinished.initial_states import with_fewer_initial_states
-from dscheck.results.verdict import Caution, CheckResult, Outcome
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import Caution, CheckResult, Outcome, doubt
 
 _SAMPLE_SIZES = (1, 1_000, 1_000_000)  # Nearly every goal is false in the first initial state.
 _CONSEQUENCES = {"mean": "no step is counted", "chance": "the probability is 1 whatever happens"}
@@ -51,8 +52,8 @@ class InitialGoals:
         """Return the warnings for a check that has run."""
         is_decided = result.met or result.statistics.complete
         is_due = isinstance(plan.expectation, syntax.ExpectHolds) or result.outcome is Outcome.HOLDS
-        # An empty set or a false left side is the cause of a true goal, and already has its warning.
-        explained = {warning.text.partition(":")[0] for warning in result.warnings if warning.kind == "vacuity"}
+        # An empty set or a false left side is the cause of a true goal, and already has its doubt.
+        explained = {name for warning in result.warnings for name in warning.concerns}
         candidates = [prop for prop in system.properties if prop.name not in explained and _is_tested(prop)]
         if not (candidates and is_decided and is_due) or plan.every or plan.scenario is not None:
             return []
@@ -121,4 +122,5 @@ def _warning(system: System, prop: Property) -> Caution:
     line = system.source.line_of(prop.span)
     if system.starts_midway:  # The scenario may have reached the goal on purpose.
         return Caution("remark", f"{prop.name}: its goal is already true after the scenario, so {consequence}", line)
-    return Caution("vacuity", f"{prop.name}: its goal is true in every initial state, so {consequence}", line, remedy)
+    text = f"{prop.name}: its goal is true in every initial state, so {consequence}"
+    return doubt(SpecDoubt.GOAL_AT_START, text, line, remedy, [prop.name])

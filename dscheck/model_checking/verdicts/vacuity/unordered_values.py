@@ -17,7 +17,8 @@ from dscheck.language.syntax.traversal import children, operands_of, walk
 from dscheck.language.typechecking.type_rules import element_of, has_order, plain, process_within
 from dscheck.model_checking.model.settings import Configuration, referenced_configuration
 from dscheck.model_checking.verdicts.vacuity.constant_conditions import is_switched_off, live_branches
-from dscheck.results.verdict import Caution
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import Caution, doubt
 
 _MAX_LISTED = 6
 _IGNORE_ORDER = frozenset({"len", "sum", "min", "max", "sorted", "set", "frozenset"})
@@ -32,7 +33,7 @@ def unordered_iterations(checked: CheckedSpec, settings: Configuration) -> list[
         if settings.only is None or name in settings.only:
             for warning in _own_warnings(spec, referenced_configuration(spec, item.settings, settings.constants)):
                 text = f"{name}: in line {warning.line} of {PurePath(spec.source.path).name}, {warning.text}"
-                warnings.append(replace(warning, text=text, line=checked.source.line_of(item.span)))
+                warnings.append(replace(warning, text=text, line=checked.source.line_of(item.span), concerns=(name,)))
     return warnings
 
 
@@ -168,7 +169,9 @@ class _Finder:
         remedy = self._remedy(binder.name.name, over, element)
         if construct == "loop":
             remedy += "; if any order is possible, take one element in each step, with `choose`"
-        return Caution("vacuity", text, source.line_of(binder.over.span), f"{why}; {remedy}" if why else remedy)
+        return doubt(
+            SpecDoubt.ORDER_OF_SET, text, source.line_of(binder.over.span), f"{why}; {remedy}" if why else remedy
+        )
 
     def _remedy(self, name: str, over: str, element: types.Type) -> str:
         if isinstance(element, types.Record):

@@ -26,7 +26,8 @@ from dscheck.model_checking.model.system import Property, Rule, System, Variable
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.verdicts.expectations import is_vacuity_due
 from dscheck.model_checking.verdicts.running_check import RunningCheck
-from dscheck.results.verdict import Caution, Outcome
+from dscheck.results.spec_doubts import SpecDoubt
+from dscheck.results.verdict import Caution, Outcome, doubt
 
 _NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "network.on_cut", "network.delay"})
 _IN_TOTAL = frozenset({"down", *(name for name, kind in FAULTS.items() if kind.counts_in_total)})
@@ -97,9 +98,15 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
         if system.starts_midway:  # The scenario may have spent the budget.
             yield Caution("remark", f"after the scenario, {claim}", line)
         elif is_certain:
-            yield Caution("vacuity", f"{claim}: {reason}", line, setting=key, why_unused=reason)
+            found = doubt(SpecDoubt.UNUSED_FAULT, f"{claim}: {reason}", line, _remedy(key))
+            yield replace(found, setting=key, why_unused=reason)
         else:
             yield Caution("vacuity", f"{claim}: a limit stopped the search for it", line)
+
+
+def _remedy(key: str) -> str:
+    off = "false" if key.split(".")[1] in {"torn", "reset"} else "0"
+    return f"add what the fault needs, or if it is not meant to happen, delete it or set `{key} = {off}` in the check"
 
 
 def _is_requested(fault: str, blocker: str, plan: Plan) -> bool:

@@ -173,7 +173,7 @@ def test_vacuity_is_found_among_millions_of_starts():
     rest = "eventually silent: Hub.heard == {}"
     check = checked("auto", size=11, top=3, levels="0..3", start=start, rest=rest)
     assert check.met
-    assert [warning.kind for warning in check.warnings] == ["vacuity"]
+    assert [warning.kind for warning in check.warnings] == ["doubt"]
 
 
 @pytest.mark.second_tier

@@ -151,11 +151,11 @@ def test_a_limit_on_the_depth_stays(tmp_path):
     assert table.scope
 
 
-def test_a_pass_keeps_its_vacuity_warning(tmp_path):
+def test_a_vacuous_pass_is_unknown(tmp_path):
     text = ADD + "invariant guarded: Server.total == 2 implies Server.total > 0\n"
     row = only_row(tmp_path, text, "network.loss", 1)
-    assert outcomes(row)["guarded"] == "holds"
-    assert [warning.kind for warning in row.warnings] == ["vacuity"]
+    assert outcomes(row)["guarded"] == "unknown"
+    assert [warning.kind for warning in row.warnings] == ["doubt"]
 
 
 @pytest.mark.second_tier

@@ -45,7 +45,7 @@ def warned(table, word):
 def test_a_derived_budget_that_no_run_uses_up_has_a_warning(tmp_path):
     table = swept(tmp_path, COPIES, "free", vary={"F": [2, 3]})
     assert warned(table, "faults.crash.Disk=3") == [False, True]
-    assert outcomes(table.rows[1])["kept"] == "holds"
+    assert outcomes(table.rows[1])["kept"] == "unknown"
 
 
 @pytest.mark.parametrize(("check", "is_idle"), [("free", False), ("pinned", True)])
