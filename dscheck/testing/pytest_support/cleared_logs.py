@@ -8,11 +8,11 @@ import logging
 from typing import Any
 
 
-def mark_records(caplog: Any, shared: list[logging.LogRecord], *, shares_object: bool) -> None:
+def mark_records(caplog: Any, unattached: dict[str, set[logging.LogRecord]]) -> None:
     """Give `caplog` the attributes that `captured_logs` reads.
 
-    `dscheck_shared` has the records of wider fixtures, and `dscheck_cleared` the list that `clear` has emptied.
-    `dscheck_shares_object` says that a wider fixture has both logged and returned something.
+    `dscheck_cleared` is the list that `clear` has emptied. `dscheck_unattached` has the records of each module,
+    package or session fixture that returns nothing, by its name.
     """
     clear = caplog.clear
 
@@ -21,5 +21,4 @@ def mark_records(caplog: Any, shared: list[logging.LogRecord], *, shares_object:
         caplog.dscheck_cleared = caplog.records
 
     caplog.clear = clear_and_remember
-    caplog.dscheck_shared = shared
-    caplog.dscheck_shares_object = shares_object
+    caplog.dscheck_unattached = unattached

@@ -34,8 +34,7 @@ if TYPE_CHECKING:
 
 _NOTICES = pytest.StashKey["list[str]"]()
 _RETRACTED = pytest.StashKey["set[str]"]()
-_SHARED_RECORDS = pytest.StashKey["list[logging.LogRecord]"]()
-_SHARES_OBJECT = pytest.StashKey[bool]()  # in the current phase
+_UNATTACHED_RECORDS = pytest.StashKey["dict[str, set[logging.LogRecord]]"]()  # in the current phase
 CACHED_AT = "dscheck_known_since"
 
 
@@ -239,11 +238,9 @@ def trace_recorder(request: pytest.FixtureRequest, tmp_path_factory: pytest.Temp
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
     """Keep the assumptions of the assertions that pass in a test, or in its fixtures and their finalizers."""
+    item.config.stash[_UNATTACHED_RECORDS] = {}
     with assumption_log.collecting() as texts:
         yield
-    if _SHARED_RECORDS in item.stash:  # A test that is run again has other records.
-        del item.stash[_SHARED_RECORDS]
-    item.config.stash[_SHARES_OBJECT] = False
     record_assumptions(item, texts)
     item.config.stash[_RETRACTED].update(texts.retracted)
 
@@ -254,26 +251,24 @@ pytest_runtest_setup = pytest_runtest_teardown = pytest_runtest_call
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(request: pytest.FixtureRequest) -> Any:
     """Let assertions know which records of `caplog` are of wider fixtures, and whether it was cleared."""
-    stash = request.node.stash
-    if request.scope == "function" and _SHARED_RECORDS not in stash:  # pytest sets up the wider fixtures first.
-        stash[_SHARED_RECORDS] = _captured_records()
-    is_wider = request.scope != "function"
-    earlier = len(_captured_records()) if is_wider else 0
+    unattached = request.config.stash.setdefault(_UNATTACHED_RECORDS, {})
+    is_wide = request.scope in ("module", "package", "session")
+    earlier = _captured_records() if is_wide else set()
     outcome = yield
     value = outcome.get_result() if outcome.excinfo is None else None
-    if is_wider and value is not None and len(_captured_records()) > earlier:
-        request.config.stash[_SHARES_OBJECT] = True
+    if is_wide and value is None:
+        unattached[str(request.fixturename)] = _captured_records() - earlier
     if isinstance(value, pytest.LogCaptureFixture):
         from dscheck.testing.pytest_support.cleared_logs import mark_records
 
-        shares_object = request.config.stash.get(_SHARES_OBJECT, False)
-        mark_records(value, stash.get(_SHARED_RECORDS, []), shares_object=shares_object)
+        mark_records(value, unattached)
 
 
-def _captured_records() -> list[logging.LogRecord]:
+def _captured_records() -> set[logging.LogRecord]:
     """Return what pytest has captured in the current phase. Its handlers on the root logger keep the records."""
     kept = (getattr(handler, "records", None) for handler in logging.getLogger().handlers)
-    return [record for records in kept if isinstance(records, list) for record in records]
+    entries = (entry for records in kept if isinstance(records, list) for entry in records)
+    return {entry for entry in entries if isinstance(entry, logging.LogRecord)}  # A user's handler may keep dicts.
 
 
 @pytest.hookimpl(hookwrapper=True)  # `wrapper=True` would need pluggy 1.1.

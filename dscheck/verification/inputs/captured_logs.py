@@ -35,27 +35,27 @@ def records_by_phase(log: CapturedLog) -> dict[str, list[LogRecord]]:
     return phases
 
 
-class SharedFixtures(NamedTuple):
-    """What the fixtures of a wider scope than a function have logged, which pytest gives to the first test only.
+class FixtureRecords(NamedTuple):
+    """The records of a `caplog` that has some from the set-up of its test.
 
     Attributes:
-        own_records: the other records of that test.
-        returns_object: one that has logged gives its tests something to work with, such as a cluster.
+        all: those of all phases, in order.
+        after_set_up: those of the later phases.
+        unattached: those of each module, package or session fixture that returns nothing, by its name.
     """
 
-    records: list[LogRecord]
-    own_records: list[LogRecord]
-    returns_object: bool
+    all: list[LogRecord]
+    after_set_up: list[LogRecord]
+    unattached: dict[str, set[LogRecord]]
 
 
-def shared_fixtures(log: CapturedLog) -> SharedFixtures | None:
-    """Divide the records, or return None if none is of such a fixture. dscheck's pytest plugin has marked those."""
-    shared = set(getattr(log, "dscheck_shared", ()))
-    records = list(chain(*records_by_phase(log).values()))
-    if shared.isdisjoint(records):
+def fixture_records(log: CapturedLog) -> FixtureRecords | None:
+    """Divide the records, or return None if none is from the set-up, or the set-up is still in progress."""
+    phases = records_by_phase(log)
+    set_up = phases.pop("setup", None)
+    if not set_up or not phases:
         return None
-    return SharedFixtures(
-        [record for record in records if record in shared],
-        [record for record in records if record not in shared],
-        getattr(log, "dscheck_shares_object", False),
-    )
+    later = list(chain(*phases.values()))
+    marked = getattr(log, "dscheck_unattached", {})  # dscheck's pytest plugin sets it.
+    unattached = {name: records for name, records in marked.items() if not records.isdisjoint(set_up)}
+    return FixtureRecords([*set_up, *later], later, unattached)

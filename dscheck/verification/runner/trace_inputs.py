@@ -27,7 +27,7 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.recorder import TraceRecorder
 from dscheck.traces.verdict import TraceReport
-from dscheck.verification.inputs.captured_logs import CapturedLog, SharedFixtures, records_by_phase, shared_fixtures
+from dscheck.verification.inputs.captured_logs import CapturedLog, FixtureRecords, fixture_records, records_by_phase
 from dscheck.verification.inputs.python_records import (
     JsonValues,
     Record,
@@ -128,16 +128,10 @@ def _has_node_or_event(json_lines: str) -> bool:
     )
 
 
-def without_set_up(given: TraceLike) -> list[LogRecord] | None:
-    """Return the later records of a `caplog` that has some from the set-up of the test, and otherwise None."""
-    phases = _phases_of(given.inputs if isinstance(given, OneRun) else given)
-    return [*chain(*phases.values())] if phases.pop("setup", None) and phases else None
-
-
-def shared_fixtures_of(given: TraceLike) -> SharedFixtures | None:
-    """Divide a `caplog` that has records from a fixture of a wider scope. Return None for any other input."""
+def fixture_records_of(given: TraceLike) -> FixtureRecords | None:
+    """Divide a `caplog` that has records from the set-up of its test. Return None for any other input."""
     log = given.inputs if isinstance(given, OneRun) else given
-    return shared_fixtures(log) if isinstance(log, CapturedLog) and _phases_of(log) else None
+    return fixture_records(log) if isinstance(log, CapturedLog) and _phases_of(log) else None
 
 
 def _phases_of(given: TraceLike) -> dict[str, list[LogRecord]]:
