@@ -1,6 +1,7 @@
 """Project-wide option defaults from `[tool.dscheck]` in the nearest `pyproject.toml`."""
 
 import re
+from collections.abc import Mapping
 from pathlib import Path
 
 import click
@@ -31,16 +32,27 @@ def defaults_for(command: click.Command) -> dict[str, str]:
     Raises:
         UserError: the file cannot be parsed, or the table has an invalid key or value.
     """
-    if command.name == "run":  # Its --seed and --timeout are not those of a search.
-        return {}
-    options = {key: parameter for parameter in command.params for key in KEYS if f"--{key}" in parameter.opts}
-    if command.name == "verify":
-        del options["strict"]  # The key is about specs, and must not fail the logs of a project that sets it.
+    keys = ("strict",) if command.name == "run" else KEYS  # Its --seed and --timeout are not those of a search.
+    options = {key: parameter for parameter in command.params for key in keys if f"--{key}" in parameter.opts}
+    return _defaults(command, options, None)
+
+
+def is_project_strict(folder: Path | None) -> bool:
+    """Return the key `strict` of the project around a folder, by default the current one.
+
+    Raises:
+        UserError: as for `defaults_for`.
+    """
+    option = click.Option(["--strict"], is_flag=True)
+    defaults = _defaults(click.Command("test", params=[option]), {"strict": option}, folder)
+    return bool(click.BOOL(defaults.get("strict", "false")))
+
+
+def _defaults(command: click.Command, options: Mapping[str, click.Parameter], start: Path | None) -> dict[str, str]:
     try:
+        start = start or Path.cwd()
         path = next(
-            candidate
-            for folder in (Path.cwd(), *Path.cwd().parents)
-            if (candidate := folder / "pyproject.toml").is_file()
+            candidate for folder in (start, *start.parents) if (candidate := folder / "pyproject.toml").is_file()
         )
         text = path.read_text("utf-8-sig", "replace")
     except (StopIteration, OSError):

@@ -13,16 +13,15 @@ The parts can be read separately. Begin with `assertions`, which is the simplest
     asyncio_simulation      explores the schedules of unmodified asyncio code
 
 The other modules support these. `asserted_spec` runs the checks and blocks that an assertion names, and
-`unclear_calls` warns of a call that checks less than it seems to.
-`assumption_log` passes what a successful assertion has assumed to the plugin, which
-prints it. `failed_assertions` finds the assertions that the code under test has caught and discarded. `patching`
-temporarily replaces functions, even those that CPython implements in C.
+`unclear_calls` refuses an ambiguous keyword. `strictness` decides whether warnings fail. `assumption_log` passes what a
+successful assertion has assumed to the plugin, which prints it. `failed_assertions` finds the assertions that the code
+under test has caught and discarded. `patching` temporarily replaces functions, even those that CPython implements in C.
 
 A change must keep these invariants:
 
-- An unknown result, as after a limit, never passes an assertion.
+- An assertion that returns means what exit code 0 means. An unknown result, as after a limit or a doubt, fails it.
 - Every pytest run in the environment loads `pytest_support.hooks`, also in projects that do not use dscheck. So that
-  module, this file, `assumption_log` and `uncaptured` must not import anything heavy.
+  module, this file, `assumption_log`, `strictness` and `uncaptured` must not import anything heavy.
 - A function that raises a failure sets `__tracebackhide__`, so that the traceback ends in the user's test.
 - Code that inspects bytecode names no instruction, since those differ between versions of Python. It compares with
   samples that the running interpreter compiles; see `code_inspection`.

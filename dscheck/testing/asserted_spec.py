@@ -46,7 +46,8 @@ from dscheck.results.verdict import (
     apply_doubts,
 )
 from dscheck.testing.assumption_log import log_assumptions
-from dscheck.testing.unclear_calls import settable_names, warn_of_shadowed, warn_or_fail
+from dscheck.testing.strictness import is_strict, report_warning
+from dscheck.testing.unclear_calls import require_unambiguous, settable_names
 
 _ASSERTING_CLAIMS = frozenset({"expect", "forall", "solve"})  # The others only compute something.
 _Query = tuple[syntax.Timing, syntax.Query]
@@ -87,16 +88,16 @@ class AssertedSpec:
         except SpecError as error:
             self._refuse(error.source, error.diagnostics)
         if strict is not None and "strict" in settable_names(self._checked):
-            constants, strict = {**constants, "strict": strict}, False
+            constants, strict = {**constants, "strict": strict}, None
         unclear = {name: value for name, value in keywords.given().items() if name not in settings}
-        warn_of_shadowed(self._checked, unclear, strict=bool(strict))
+        require_unambiguous(self._checked, unclear)
         self._max_steps = keywords.max_steps
         self._options = CheckOptions(
             constants=_with_plain_booleans(self._checked, setting_texts(constants, settings)),
             engine=keywords.engine,
             limits=Limits(max_states=keywords.max_states, timeout=keywords.timeout),
             search=SearchMode(keywords.search),
-            strict=bool(strict),
+            strict=is_strict(strict),
         )
 
     def assert_holds(self, names: Sequence[str]) -> CheckResult:
@@ -121,7 +122,7 @@ class AssertedSpec:
         for name in declared:
             if isinstance(self._checked.properties[name], syntax.Chance | syntax.Mean):
                 kind = syntax.kind_of(self._checked.properties[name])
-                self._warn(
+                raise AssertionError(
                     f"`{name}` of {self._path} is a number that nothing compares, so any value passes; declare "
                     f'`check NAME: expect {kind} {name} <= …`, and write assert dscheck.check(spec, checks="NAME")'
                 )
@@ -168,16 +169,26 @@ class AssertedSpec:
             _log_caveats(file, result)
         expects = any(claim.kind in _ASSERTING_CLAIMS for result in file.blocks for claim in result.claims)
         if is_all_that_is_asserted and not expects:
-            queries = [(block, query) for block, query in self._queries() if not names or block.name.name in names]
-            for block, query in queries:
-                if query.kind == "always":
-                    self._require_true(file, block, query)
-            subject = f"`{names[0]}` of {self._path}" if names else self._path
-            remedy = "add an `expect` line"
-            if truths := [query.name.name for _, query in queries if query.kind in {"always", "possible"}]:
-                remedy = f'add `expect {truths[0]}`, or name the query, as in assert_holds(spec, "{truths[0]}")'
-            self._warn(f"{subject} only computes values, and expects nothing of them; {remedy}")
+            self._assert_always_queries(file, names)
         return file.blocks
+
+    def _assert_always_queries(self, file: FileResult, names: Sequence[str]) -> None:
+        """Assert the `always` queries of the named blocks, or of all. Without one, nothing could fail."""
+        __tracebackhide__ = True
+        queries = [(block, query) for block, query in self._queries() if not names or block.name.name in names]
+        for block, query in queries:
+            if query.kind == "always":
+                self._require_true(file, block, query)
+        subject = f"`{names[0]}` of {self._path}" if names else self._path
+        others = [query for _, query in queries if query.kind != "always"]
+        remedy = "add an `expect` line"
+        if possible := [query.name.name for query in others if query.kind == "possible"]:
+            remedy = f"add `expect {possible[0]}` or `expect not {possible[0]}`"
+        if len(others) == len(queries):
+            raise AssertionError(f"{subject} only computes values, and expects nothing of them; {remedy}")
+        if others:
+            ignored = ", ".join(f"`{query.name.name}`" for query in others)
+            report_warning(f"{subject} expects nothing of {ignored}; {remedy}", self._options.strict)
 
     def _assert_query(self, block: syntax.Timing, query: syntax.Query) -> BlockResult:
         """Assert that a query is true. A number has no truth, so the `expect` lines of its block decide."""
@@ -186,7 +197,7 @@ class AssertedSpec:
         if query.kind in {"max", "min"}:
             (result,) = self._assert_blocks([block.name.name], is_all_that_is_asserted=False)
             if not _is_compared(block, name):
-                self._warn(
+                raise AssertionError(
                     f"`{name}` of {self._path} is a number that nothing compares, so any value passes; "
                     f"add `expect {name} <= …` to its block"
                 )
@@ -323,10 +334,6 @@ class AssertedSpec:
         if not file.questions:
             self._refuse(file.source, file.diagnostics)
         return file
-
-    def _warn(self, text: str) -> None:
-        __tracebackhide__ = True
-        warn_or_fail(text, strict=self._options.strict)
 
     def _refuse(self, source: SourceFile | None, diagnostics: Iterable[Diagnostic]) -> NoReturn:
         __tracebackhide__ = True

@@ -20,7 +20,8 @@ from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import CheckResult, Report
 from dscheck.testing.asserted_spec import AssertedSpec, SearchKeywords
 from dscheck.testing.assumption_log import log_assumptions
-from dscheck.testing.unclear_calls import settable_names, warn_of_shadowed
+from dscheck.testing.strictness import is_strict
+from dscheck.testing.unclear_calls import require_unambiguous, settable_names
 from dscheck.traces.checks import NAMES as CHECK_NAMES
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.durations import Duration
@@ -53,6 +54,8 @@ def assert_holds(
 ) -> CheckResult:
     """Assert that a spec's properties hold in every run. The spec's `check` lines are ignored unless one is named.
 
+    Its scenarios are not run either. For both, write `assert dscheck.check(spec)`.
+
     >>> assert_holds("specs/bully.dsc", "one_leader", N=3)  # doctest: +SKIP
 
     Args:
@@ -67,15 +70,16 @@ def assert_holds(
         search: the search order, as with `--search`.
         max_states: limit on distinct states. Reaching it fails the assertion.
         timeout: time limit in seconds. Reaching it fails the assertion.
-        strict: fail on a vacuity warning, as with `--strict`, and instead of issuing a Python warning. If the spec has
-            a constant called `strict`, the keyword sets that.
+        strict: fail on a warning too, as with `--strict`. The default is the setting of pytest or `pyproject.toml`.
+            If the spec has a constant called `strict`, the keyword sets that.
         constants: overrides of the spec's constants and timing parameters, as with `--set`.
 
     Returns:
         The result of the check. If only blocks or queries are asserted, it lists those blocks as its properties.
 
     Raises:
-        AssertionError: a property or block is violated, unknown or not checked, or the spec is invalid.
+        AssertionError: a property or block is violated, unknown or not checked, or the spec is invalid. Or no value
+            could fail, as for a number without a bound, or a keyword is both an option and a constant.
     """
     __tracebackhide__ = True
     keywords = SearchKeywords(max_steps, engine, search, max_states, timeout)
@@ -183,7 +187,7 @@ def assert_conforms(
         for name in further.difference(*map(settable_names, specs), {"rules"}):
             options[name] = constants.pop(name)
         for checked in specs:
-            warn_of_shadowed(checked, own, strict=bool(options.get("strict")))
+            require_unambiguous(checked, own)
     overrides = setting_texts({**(options.pop("constants", None) or {}), **constants}, settings)
     return _assert_accepted(
         trace,
@@ -437,7 +441,7 @@ def _assert_accepted(trace: TraceLike, built_in_check: str | None, /, **options:
 
 def _report_on_one_run(trace: TraceLike, options: Mapping[str, Any]) -> TraceReport:
     __tracebackhide__ = True
-    report = verify(OneRun(trace), **options)
+    report = verify(OneRun(trace), **{**options, "strict": is_strict(options.get("strict"))})
     if report.interrupted:
         raise KeyboardInterrupt
     return report

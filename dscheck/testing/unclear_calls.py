@@ -1,22 +1,9 @@
-"""Warnings about calls of assertions that pass although they check less than they seem to."""
+"""Refuses a keyword of an assertion that may have been meant as a constant of the spec."""
 
-import sys
-import warnings
 from collections.abc import Mapping
-from traceback import walk_stack
 
 from dscheck.language.checked import CheckedSpec
 from dscheck.model_checking.model.timing_parameters import declared_parameters
-
-
-def warn_or_fail(text: str, *, strict: bool) -> None:
-    """Issue a `UserWarning` at the line that has called the assertion, or fail if `strict` is set."""
-    __tracebackhide__ = True
-    if strict:
-        raise AssertionError(f"{text} (a failure with strict=True)")
-    modules = (frame.f_globals.get("__name__", "") for frame, _ in walk_stack(sys._getframe()))
-    level = next((at for at, name in enumerate(modules, 1) if not name.startswith("dscheck.")), 1)
-    warnings.warn(text, UserWarning, stacklevel=level)
 
 
 def settable_names(checked: CheckedSpec) -> set[str]:
@@ -24,13 +11,14 @@ def settable_names(checked: CheckedSpec) -> set[str]:
     return {*checked.constants, *(param.name.name for _, param in declared_parameters(checked))}
 
 
-def warn_of_shadowed(checked: CheckedSpec, keywords: Mapping[str, object], *, strict: bool) -> None:
-    """Warn about each given keyword of an assertion that is also the name of a constant or a timing parameter."""
+def require_unambiguous(checked: CheckedSpec, keywords: Mapping[str, object]) -> None:
+    """Fail if a given keyword of an assertion is also the name of a constant or a timing parameter."""
     __tracebackhide__ = True
-    for name in sorted(keywords.keys() & settable_names(checked)):
+    name = min(keywords.keys() & settable_names(checked), default=None)
+    if name is not None:
         given = repr(keywords[name])
-        warn_or_fail(
-            f"`{name}={given}` is an option of the assertion, so `{name}` of {checked.source.path} keeps its value; "
-            f'to set that, write settings={{"{name}": {given}}}. If you mean the option, give both',
-            strict=strict,
+        raise AssertionError(
+            f"`{name}={given}` may mean the option of the assertion, or `{name}` of {checked.source.path}. "
+            f'To set the latter, write settings={{"{name}": {given}}} instead. '
+            f"If you mean the option, keep it, and also give `{name}` a value in `settings`"
         )

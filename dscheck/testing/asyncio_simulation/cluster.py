@@ -333,7 +333,8 @@ class SimulatedWorld:
             main: an async function that receives the node.
             restart: whether the node may crash. `main` is then called again.
             finishes: whether `main` must return before the run ends.
-            server: whether `main` is meant to run forever. Otherwise a pass names it if it returns in no run.
+            server: whether `main` is meant to run forever. Otherwise the result is unknown if every run leaves it
+                waiting, without a timer or a listening socket.
             after: earlier nodes, or their names. This one starts once each has been idle, as a server that listens is.
 
         Returns:

@@ -14,7 +14,7 @@ from time import monotonic
 from typing import Any
 
 from dscheck.base.options import names_in, setting_texts
-from dscheck.base.wording import counted
+from dscheck.base.wording import counted, hint
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.asyncio_simulation.cluster import SimulatedWorld
 from dscheck.testing.asyncio_simulation.conditions import ConditionFailed
@@ -25,11 +25,13 @@ from dscheck.testing.asyncio_simulation.runner import Diverged, Run, Runner, Sch
 from dscheck.testing.asyncio_simulation.search import further_runs, shrink
 from dscheck.testing.asyncio_simulation.stand_ins.object_hashes import object_hashes
 from dscheck.testing.asyncio_simulation.stand_ins.patches import patched
-from dscheck.testing.asyncio_simulation.summary import SimulationResult, Summary
+from dscheck.testing.asyncio_simulation.summary import NO_CONNECTION, SimulationResult, Summary
 from dscheck.testing.asyncio_simulation.trace_checks import OUTGROWN_SPEC, TraceChecks
 from dscheck.testing.asyncio_simulation.watchdog import Watchdog
 from dscheck.testing.failed_assertions import module_names
 from dscheck.testing.patching import CannotPatch
+from dscheck.testing.strictness import is_strict
+from dscheck.traces.doubt_names import DOUBT_NAMES
 from dscheck.traces.options import UNSET, VerifyOptions, names_a_spec
 
 _REPEAT_INTERVAL = 29  # a prime, so that every kind of sample is repeated
@@ -76,6 +78,8 @@ def assert_explored(
     timeout: float | None = None,
     allow_real_clock: bool = False,
     ignore_assertions_in: str | Iterable[str] = (),
+    assume: str | Iterable[str] = (),
+    strict: bool | None = None,
 ) -> SimulationResult:
     """Run asyncio nodes under many schedules, on virtual time and an in-memory network, and assert that none fails.
 
@@ -116,10 +120,14 @@ def assert_explored(
         timeout: real seconds after which the result is unknown.
         allow_real_clock: accept calls such as `time.process_time()`, which are not redirected to virtual time.
         ignore_assertions_in: modules or packages whose failed assertions may be discarded like other exceptions.
+        assume: the names of doubts, as an unknown result prints them, to turn into assumptions.
+        strict: also fail if a trace check warns in every run, or a node that is no declared server returns in none.
+            The default is the setting of pytest or `pyproject.toml`.
 
     Raises:
         SimulationFailure: a trace is rejected, a condition is false, or a node has an unhandled exception.
-        SimulationUnknown: the code left the simulation, a run did not repeat, or a limit was reached.
+        SimulationUnknown: the code left the simulation, a run did not repeat, a limit was reached, or there is a doubt,
+            such as a node that is stuck in every run.
         SpecError: the spec is invalid.
         ValueError: an argument or the scenario is invalid.
         RuntimeError: this thread is running an event loop.
@@ -150,6 +158,8 @@ def assert_explored(
         require_non_negative(name, value, integer=True)
     if spec is None and model is None and (check or settings or hidden):
         raise ValueError("`check`, `settings` and `hidden` need a `spec`")
+    assumed = names_in(assume)
+    _require_known_doubts(assumed)
     options = VerifyOptions(
         spec=None if spec is None else str(Path(spec).resolve()),
         spec_check=check,
@@ -159,6 +169,8 @@ def assert_explored(
         model=str(Path(model).resolve()) if model is not None and names_a_spec(model) else model,
         initial=initial,
         timeout=timeout,
+        assumed=tuple(name for name in assumed if name != NO_CONNECTION),
+        strict=is_strict(strict),
     )
     if crash and spec is not None:
         from dscheck.model_checking.model.run_settings import crash_settings
@@ -168,7 +180,7 @@ def assert_explored(
     checks_of_runs = TraceChecks(options)
     ignored_modules = module_names(ignore_assertions_in)
     runner = Runner(scenario, limits, checks_of_runs, ignored_modules, Watchdog(), thread_calls=set())
-    exploration = _Exploration(runner, timeout)
+    exploration = _Exploration(runner, timeout, needs_connection=NO_CONNECTION not in assumed)
     with runner.watchdog.watching(timeout), ExitStack() as undo, warnings.catch_warnings():
         try:
             undo.enter_context(patched())
@@ -182,18 +194,25 @@ def assert_explored(
         finally:
             gc.collect()
             object_hashes.restore()
-    for warning in summary.warnings():
-        warnings.warn(warning, stacklevel=2)
     result = summary.result(runner, seed, bound, samples)
     log_assumptions(result.notes)
     return result
 
 
+def _require_known_doubts(names: Iterable[str]) -> None:
+    known = [*DOUBT_NAMES, NO_CONNECTION]
+    for name in names:
+        if name not in known:
+            remedy = hint(str(name), known, "use the name that the unknown result prints")
+            raise ValueError(f"`{name}` is not the name of a doubt; {remedy}")
+
+
 class _Exploration:
     """The state of one call of `assert_explored`."""
 
-    def __init__(self, runner: Runner, timeout: float | None) -> None:
+    def __init__(self, runner: Runner, timeout: float | None, *, needs_connection: bool) -> None:
         self._runner = runner
+        self._needs_connection = needs_connection
         self._first_use: str | None = None  # where a run differed from all its repetitions
         self._needs_seeded_hashes = False
         self._deadline = math.inf if timeout is None else monotonic() + timeout
@@ -305,11 +324,24 @@ class _Exploration:
             )
         if doubtful is not None:
             raise self._unknown(doubtful)
-        if reason := summary.missing_traffic() or runner.checks.unexercised():
+        if reason := self._reason_to_distrust(summary):
             release(default.output)
             raise SimulationUnknown(f"unknown: {reason}")
         release(summary.output)
         return summary
+
+    def _reason_to_distrust(self, summary: Summary) -> str | None:
+        """Return why the runs together have not examined the code, although each has passed."""
+        checks = self._runner.checks
+        strict = checks.options.strict
+        reasons = (
+            summary.missing_connections() if self._needs_connection else None,
+            summary.missing_messages(),
+            checks.unexercised(),
+            summary.stuck_nodes(strict=strict),
+            *(checks.warnings() if strict else ()),
+        )
+        return next(filter(None, reasons), None)
 
     def _is_out_of_time(self) -> bool:
         return monotonic() >= self._deadline

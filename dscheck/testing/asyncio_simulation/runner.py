@@ -67,7 +67,7 @@ class Run:
         traffic: the kinds of socket operation that happened, as in `EventLog`.
         caveats: what it relied on that is not simulated.
         sharing: as in `EventLog`.
-        doubt: as in `EventLog`.
+        doubt: as in `EventLog`, or that of a trace check.
         logged: identifies the exceptions that nodes have caught and logged.
         unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
         nodes: the names of all nodes, including those that were added during the run.
@@ -261,6 +261,8 @@ class Runner:
             verdict = self.checks.check(run.records, has_conditions=has_conditions)
             if verdict.failure is not None or verdict.unknown is not None:
                 run = replace(run, failure=verdict.failure, unknown=verdict.unknown)
+            elif verdict.doubt is not None:
+                run = replace(run, doubt=run.doubt or verdict.doubt)
         if run.failure is not None and log.artefact is not None:
             run = replace(run, failure=None, error=None, unknown=f"{log.artefact}\nthe run then failed: {run.failure}")
         log.moments.clear()

@@ -6,6 +6,7 @@ from dscheck.testing.asyncio_simulation.output import Output
 from dscheck.testing.asyncio_simulation.runner import Run, Runner
 
 _MAX_NOTE_LINES = 3
+NO_CONNECTION = "no-connection"  # the name of a doubt, for `assume`
 _DECLARE_NODE = "Pass finishes=True to world.node() if it must return, or server=True if it need not"
 
 
@@ -81,18 +82,35 @@ class Summary:
         self.sharing |= run.sharing
         self._logged |= run.logged
 
-    def warnings(self) -> list[str]:
-        """Name the nodes that returned in no run, and show no sign of being servers."""
-        return [
-            f"the main function of {name} returned in no run; it waits at {place}. {_DECLARE_NODE}"
-            for name, place in self.unfinished.items()
-            if name not in self._servers | self._serving
-        ]
+    def stuck_nodes(self, *, strict: bool) -> str | None:
+        """Return a reason if a node returned in no run, and shows no sign of being a server.
 
-    def missing_traffic(self) -> str | None:
-        """Return a reason if the nodes tried to communicate and never did."""
-        if {"listen", "connect"} <= self._traffic and "accept" not in self._traffic:
-            return "no run accepted a connection; check the ports, and start servers first"
+        With `strict`, only its declaration is such a sign.
+        """
+        servers = self._servers if strict else self._servers | self._serving
+        stuck = [
+            f"the main function of {name} returned in no run; it waits at {place}"
+            for name, place in self.unfinished.items()
+            if name not in servers
+        ]
+        return f"{'; '.join(stuck)}. {_DECLARE_NODE}" if stuck else None
+
+    def missing_connections(self) -> str | None:
+        """Return a reason if nodes have connected or listened, but no run has accepted a connection."""
+        if "accept" in self._traffic:
+            return None
+        if {"listen", "connect"} <= self._traffic:
+            problem = "no run accepted a connection; check the ports, and start servers first"
+        elif "connect" in self._traffic:
+            problem = "all connections were refused, because no node ever listened; add the server as a node"
+        elif "listen" in self._traffic and "recv" not in self._traffic:  # Datagrams may carry the protocol.
+            problem = "a node listened, but none ever connected; add a client as a node"
+        else:
+            return None
+        return f'{problem}. If the test needs no connection, pass assume="{NO_CONNECTION}"'
+
+    def missing_messages(self) -> str | None:
+        """Return a reason if the nodes sent messages, and none arrived."""
         if "send" in self._traffic and "recv" not in self._traffic:
             return "messages were sent, but no run delivered one; check the ports"
         return None

@@ -17,17 +17,20 @@ from dataclasses import replace
 from functools import partial
 from hashlib import sha256
 
+from dscheck.api.keyword_advice import with_keywords
 from dscheck.base.record import record
 from dscheck.conformance.event_classes import NATIVE_FIELDS
 from dscheck.testing.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record
 from dscheck.testing.asyncio_simulation.unchecked_fields import STATE_FIELDS, UncheckedFields
-from dscheck.traces.account import UnreadFields
+from dscheck.traces.account import Cause, UnreadFields
 from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
+from dscheck.traces.doubt_names import DOUBT_NAMES
+from dscheck.traces.doubts import concluded
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.header_fields import header_with_field
 from dscheck.traces.events.snapshots import Snapshots
-from dscheck.traces.finding import TraceFinding, TraceOutcome, without_details
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, without_details
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.readers.json_lines import read_records
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -67,12 +70,14 @@ class Verdict:
     """The check that rejected a trace, or the reason why one could not decide. Both are None for a pass.
 
     Attributes:
-        examined: whether some check applied to the trace, and all that did have decided it.
+        doubt: why an acceptance is not trusted. Unlike `unknown`, it lets the search go on to look for a failure.
+        examined: whether some check applied to the trace, and all that did have decided it or have only doubts.
         flat_fields: the fields outside `vars` and `args` that conformance compares in the steps that have them.
     """
 
     failure: str | None = None
     unknown: str | None = None
+    doubt: str | None = None
     examined: bool = False
     flat_fields: frozenset[str] = frozenset()
 
@@ -122,11 +127,18 @@ def _kinds_of(finding: TraceFinding) -> set[str]:
     return {finding.kind, *(omission.kind for omission in (finding.evidence.omissions if finding.evidence else ()))}
 
 
+def _describe_doubt(doubt: Omission) -> str:
+    """Say what was seen and how to settle it. Of the options that state a fact, a simulation has only `assume`."""
+    name = DOUBT_NAMES[doubt.name]
+    remedy = f'If {name.fact}, pass assume="{name.text}". Otherwise repair the code or its records.'
+    return with_keywords(f"{doubt.reason} {remedy if name.option else doubt.remedy}", "settings")
+
+
 def _with_all_nodes_seen(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Accept a sole leader or lock holder. `verify` suspects missing logs, but a simulation has those of all nodes."""
     holders = {event.node for event in trace.events if event.lock is not None or "lock" in event.variables}
     has_separate_locks = finding.check == mutual_exclusion.CHECK and len(holders) > 1
-    if _kinds_of(finding) == {FindingKind.ONE_NODE} and not has_separate_locks:
+    if _kinds_of(finding) == {FindingKind.ONE_NODE} and not has_separate_locks and not finding.doubts:
         return replace(finding, outcome=TraceOutcome.ACCEPTED)
     return finding
 
@@ -151,6 +163,7 @@ class TraceChecks:
             self._specs = TraceSpecs(options)
         self._verdicts: dict[bytes, Verdict] = {}
         self._assumptions: dict[str, str] = {}  # one example of each, by its text without counts and line numbers
+        self._warnings: dict[str, dict[str, Omission]] = {}  # by check and kind, those of all runs that it accepted
         self._unchecked = UncheckedFields()
         self.snapshots = Snapshots()
         self._initial = UNSET if options.initial is UNSET else self.snapshots.of(options.initial)
@@ -168,7 +181,9 @@ class TraceChecks:
             return verdict
         of_events, of_built_in = self._check_events(records, has_conditions=has_conditions)
         self._unchecked.add(records, of_spec, of_built_in, verdict.flat_fields)
-        return verdict if verdict.failure and not of_events.failure else of_events
+        if verdict.failure and not of_events.failure:
+            return verdict
+        return replace(of_events, doubt=verdict.doubt or of_events.doubt)
 
     def _check_steps(self, records: list[Record]) -> tuple[Verdict, list[Record]]:
         """Run conformance. Also return what it has examined of each event, or an empty list."""
@@ -235,6 +250,14 @@ class TraceChecks:
             )
         return None
 
+    def warnings(self) -> list[str]:
+        """Return the warnings that a check has given in every run that it accepted."""
+        return [
+            with_keywords(f"{check}: {warning.reason} {warning.remedy}", "settings")
+            for check, warnings in self._warnings.items()
+            for warning in warnings.values()
+        ]
+
     def assumptions(self) -> list[str]:
         """Return what the checks have assumed or left unchecked in some run."""
         return [*self._assumptions.values(), *self._unchecked.notes(has_built_in=bool(self.accepted - {CONFORMANCE}))]
@@ -287,6 +310,7 @@ class TraceChecks:
         if not has_steps and (finding.outcome is TraceOutcome.ACCEPTED or finding.kind == FindingKind.NOTHING_CHECKED):
             return Verdict()
         notes = (*trace.notes, *self._specs.setting_notes(str(self.options.spec), trace, _NAME))
+        finding = concluded(finding, self.options.assumed, strict=False)
         verdict = self._verdict(TraceResult(_NAME, _NAME, trace.format, trace.why, 0, 0, (finding,), notes=notes))
         names = frozenset(NATIVE_FIELDS).union(*(event.other for event in trace.events))
         return replace(verdict, flat_fields=names.difference(finding.data.get("other_fields", ())))
@@ -296,7 +320,9 @@ class TraceChecks:
         from dscheck.verification.runner.verification import verify
 
         checks = tuple(name for name in self.options.checks if name != CONFORMANCE)
-        options = VerifyOptions(checks=checks, with_order=False, timeout=self.options.timeout)
+        options = VerifyOptions(
+            checks=checks, with_order=False, timeout=self.options.timeout, assumed=self.options.assumed
+        )
         header = replace(trace.header, spec=None)
         for name in ("hidden", "ignore"):  # Conformance has used them.
             header = header_with_field(header, name, [])
@@ -319,18 +345,31 @@ class TraceChecks:
         # A log has many fields that nobody means to check, but a scenario records each one for a check.
         unread = [note for note in result.notes if isinstance(note, UnreadFields)]
         for text in (*with_sorted_notes(result).assumptions, *unread):
-            self._note(text)
-        unknown = None
+            self._note(with_keywords(text, "settings"))
+        unknown = doubt = None
         for finding in result.findings:
             if finding.outcome is TraceOutcome.REJECTED:
                 is_outgrown = OUTGROWN in finding.data and PROMISED not in finding.data
                 return Verdict(failure=OUTGROWN_SPEC if is_outgrown else f"the trace is rejected by {finding.check}")
             if finding.outcome is TraceOutcome.ACCEPTED:
-                self.accepted.add(finding.check)
+                self._accept(finding)
+            elif finding.doubts:
+                # Another run may examine what this one has not, but none makes up for a sign of a violation.
+                if suspicious := [one for one in finding.doubts if one.cause is not Cause.VACUOUS]:
+                    doubt = f"{finding.check} is in doubt: {_describe_doubt(suspicious[0])}"
+                else:
+                    self._expected[finding.check] = _describe_doubt(finding.doubts[0])
+                    self._note(f"{finding.check} had nothing to check in some run: {finding.doubts[0].reason}")
             elif _kinds_of(finding) <= _VACUOUS_KINDS:
                 self._expected[finding.check] = finding.reason
                 self._note(f"{finding.check} had nothing to check in some run: {finding.reason.partition('. ')[0]}.")
             elif finding.outcome is TraceOutcome.UNKNOWN:
                 unknown = f"{finding.check} is undecided: {without_details(finding.reason)}"
         has_applied = any(finding.outcome is not TraceOutcome.NOT_ASKED for finding in result.findings)
-        return Verdict(unknown=unknown, examined=has_applied and unknown is None)
+        return Verdict(unknown=unknown, doubt=doubt, examined=has_applied and unknown is None)
+
+    def _accept(self, finding: TraceFinding) -> None:
+        self.accepted.add(finding.check)
+        warnings = {warning.kind: warning for warning in finding.warnings}
+        earlier = self._warnings.get(finding.check, warnings)
+        self._warnings[finding.check] = {kind: warning for kind, warning in earlier.items() if kind in warnings}

@@ -8,12 +8,13 @@ from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cache
 
+from dscheck.base.record import record
 from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.model.system import WAITING_KINDS
 from dscheck.results.counterexample import is_same_label
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.testing.assumption_log import log_assumptions
-from dscheck.testing.model_based.roles import Roles
+from dscheck.testing.model_based.roles import Roles, possible_rules
 
 MAX_STATES = 20_000
 _REMEDY = "If the spec has changed, generate the tests again."
@@ -133,16 +134,34 @@ def require_run_of_spec(
         )
 
 
-def unreachable_rules(runs: SpecRuns, roles: Roles, *, settled: bool) -> set[str]:
-    """Return the driven rules that can be driven in none of the first `MAX_STATES` states of a depth-first search."""
-    missing = set(roles.driven)
+@record
+class UnreachedRules:
+    """The driven rules that a search has found no way to drive.
+
+    Attributes:
+        names: those that are not `switched_off`.
+        switched_off: those whose guard the constants make false.
+        is_proved: whether the search has seen every state.
+    """
+
+    names: frozenset[str]
+    switched_off: frozenset[str]
+    is_proved: bool
+
+
+def unreached_rules(runs: SpecRuns, roles: Roles, *, settled: bool) -> UnreachedRules:
+    """Search the first `MAX_STATES` states, depth first, for a way to drive each rule."""
+    missing = possible_rules(runs.system).intersection(roles.driven)
+    switched_off = frozenset(roles.driven.keys() - missing)
+    is_proved = True
     for state in drivable_states(runs, roles.driven, roles.spontaneous, settled=settled, limit=MAX_STATES):
         if state is None:
+            is_proved = False
             break
         missing.difference_update(label.rule for label in runs.labels(state) if not label.torn)
         if not missing:
             break
-    return missing
+    return UnreachedRules(frozenset(missing), switched_off, is_proved)
 
 
 def drivable_states(

@@ -6,7 +6,6 @@ with the steps and observations so far. The implementation deviates from the spe
 
 import os
 import reprlib
-import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -40,6 +39,9 @@ from dscheck.traces.recorder import save_trace
 MAX_CANDIDATE_STATES = 20_000
 _MAX_LISTED_REFUSALS = 6  # of one action in one state
 _BOUND_HELP = "help: if a part of the guard only bounds the model, move it to a `require` in the body"
+_REPAIR_SPEC = (
+    "`dscheck check` shows the failure. Repair the spec; if it only outgrows a bound of the model, add a `require`"
+)
 _FIRST_LINE = 2  # Line 1 of a trace file is the header.
 _SOME_PROPERTY = ""  # accompanies every violation, so that it remains if paths violate different properties
 _NOT_REPRODUCED = (
@@ -244,28 +246,27 @@ class Driver:
             with self._save_on_failure():
                 raise PropertyBroken(message)
 
-    def warn_of_failing_steps(self) -> None:
-        """Warn if the start can fail, or all states that matched an observation await a spontaneous step that does."""
+    def require_no_failing_step(self) -> None:
+        """Fail if the start can fail, or all states that matched an observation await a spontaneous step that does."""
+        __tracebackhide__ = True
+        protocol = self.runs.system.protocol
         if self.runs.start_can_fail():
-            warnings.warn(
-                f"some initial states of {self.runs.system.protocol} fail, so they are not tested; "
-                "`dscheck check` shows the failure",
-                stacklevel=3,
-            )
-        for rule in sorted(self._failing_rules):
-            warnings.warn(
-                f"the spontaneous step `{rule}` fails in {self.runs.system.protocol}, so the implementation was "
-                "compared with the state before it; `dscheck check` shows the failure",
-                stacklevel=3,
+            raise AssertionError(f"some initial states of {protocol} fail, so they are not tested; {_REPAIR_SPEC}")
+        if self._failing_rules:
+            rule = min(self._failing_rules)
+            raise AssertionError(
+                f"the spontaneous step `{rule}` fails in {protocol}, so the implementation was compared with the "
+                f"state before it; {_REPAIR_SPEC}{self._history()}"
             )
 
-    def warn_of_undriven_steps(self) -> None:
-        """Warn of the driven steps that `enabled` withheld because they fail."""
-        for rule in sorted(self._withheld_rules):
-            warnings.warn(
+    def require_no_withheld_step(self) -> None:
+        """Fail if `enabled` has withheld a driven step because it fails."""
+        __tracebackhide__ = True
+        if self._withheld_rules:
+            rule = min(self._withheld_rules)
+            raise AssertionError(
                 f"the driven step `{rule}` fails in {self.runs.system.protocol}, so it was not executed; "
-                "`dscheck check` shows the failure",
-                stacklevel=3,
+                f"{_REPAIR_SPEC}{self._history()}"
             )
 
     # --- Forbidden calls ---
@@ -580,12 +581,13 @@ def drive(
         The trace of steps and observations.
 
     Raises:
-        AssertionError: the spec does not allow an observation or has no run with these steps, or a property is
-            violated.
+        AssertionError: the spec does not allow an observation or has no run with these steps, a property is
+            violated, or a step fails in the spec.
         AnotherWay: a step is not enabled, or a counterexample to an invariant or step property was not reproduced,
             because spontaneous steps took a different path. The error for steps that no run of the spec takes is
             both an `AnotherWay` and an `AssertionError`.
-        WrongAdapter: the adapter does not match the spec, or its `observe` never reports a variable.
+        WrongAdapter: the adapter does not match the spec, its `observe` never reports a variable, or no run can try an
+            entry of its `refuses`.
     """
     __tracebackhide__ = True
     runs = _runs(str(spec), contents_with_references(Path(spec)), check, tuple(setting_texts(settings).items()))
@@ -624,7 +626,7 @@ def drive(
                 "drive its spontaneous steps, or observe more variables"
             )
         if not ends_in_failure:
-            driver.warn_of_failing_steps()
+            driver.require_no_failing_step()
         driver.refusals.report_untried()
         return driver.trace
     finally:

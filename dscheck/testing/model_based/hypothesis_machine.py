@@ -1,6 +1,5 @@
 """Hypothesis state machines built from a spec: one rule per driven step, with guards as preconditions."""
 
-import warnings
 from collections.abc import Callable, Iterable, Mapping
 from functools import cache, partial
 from pathlib import Path
@@ -10,10 +9,12 @@ from typing import Any, ClassVar, cast
 from dscheck.base.options import setting_texts
 from dscheck.host.installers import installation_advice
 from dscheck.test_generation.labelled import Label, SpecRuns
+from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
-from dscheck.testing.model_based.drivable_steps import MAX_STATES, unreachable_rules
+from dscheck.testing.model_based.drivable_steps import MAX_STATES, UnreachedRules, unreached_rules
 from dscheck.testing.model_based.driver import Driver, nothing_observed
 from dscheck.testing.model_based.roles import Roles, WrongAdapter, class_of, method_of, roles_of
+from dscheck.testing.strictness import report_warning
 
 try:
     import hypothesis
@@ -82,7 +83,7 @@ class _Machine(RuleBasedStateMachine):
     """The base class of generated machines, which override `begin`."""
 
     _findings: ClassVar[dict[str, bool]]  # the decided results of `_is_ever_true`, by name
-    _unreachable_rules: ClassVar[Callable[[], set[str]]]
+    _unreached_rules: ClassVar[Callable[[], UnreachedRules]]
 
     def __init__(self) -> None:
         super().__init__()
@@ -94,12 +95,14 @@ class _Machine(RuleBasedStateMachine):
         raise TypeError("a machine is made by machine_for")
 
     def teardown(self) -> None:
+        __tracebackhide__ = True
         driver = self.under_way
         if driver is None:
             return
         driver.loop.stop()
-        driver.warn_of_failing_steps()
-        driver.warn_of_undriven_steps()
+        if driver.loop.current_error() is None:
+            driver.require_no_failing_step()
+            driver.require_no_withheld_step()
         if not self._is_ever_true("compares", lambda each: each.has_compared):
             raise nothing_observed(driver.runs)
         if not self._is_ever_true("drives", lambda each: bool(each.enabled_rules)):
@@ -108,23 +111,25 @@ class _Machine(RuleBasedStateMachine):
                 "check the constants and `left_out`, or observe more variables"
             )
         if driver.loop.current_error() is None:
-            self._warn_of_disabled_rules(driver)
+            self._report_disabled_rules(driver)
             driver.refusals.report_untried()
 
-    def _warn_of_disabled_rules(self, driver: Driver) -> None:
-        """Warn of the driven steps that no example can execute. The spec decides that, unless it is ambiguous."""
-        for name in sorted(type(self)._unreachable_rules() - driver.possible_rules):
-            warnings.warn(
-                f"the driven step `{name}` is enabled in no state that the test can reach (searched up to "
-                f"{MAX_STATES:,}), so it is not tested; check the constants and `settled`, or list it in `left_out`",
-                stacklevel=2,
-            )
+    def _report_disabled_rules(self, driver: Driver) -> None:
+        """Fail if the spec shows that no example can execute a driven step. Warn if that is only likely."""
+        __tracebackhide__ = True
+        unreached = type(self)._unreached_rules()
+        log_assumptions(f"The constants switch off the step `{name}`." for name in sorted(unreached.switched_off))
+        for name in sorted(unreached.names - driver.possible_rules):
+            remedy = f'check the constants and `settled`, or pass left_out=["{name}"] if it is meant not to happen'
+            problem = f"the driven step `{name}` is enabled in no state that the test can reach"
+            if unreached.is_proved:
+                raise WrongAdapter(f"{problem}, so it is not tested; {remedy}")
+            report_warning(f"{problem} (searched up to {MAX_STATES:,}), so it may not be tested; {remedy}")
         for name in sorted(driver.possible_rules):
             if not self._is_ever_true(f"enables {name}", partial(_has_enabled, name)):
-                warnings.warn(
+                report_warning(
                     f"the driven step `{name}` was enabled in only some of the states that matched an observation, "
-                    "so it may never be executed; observe more variables",
-                    stacklevel=2,
+                    "so it may never be executed; observe more variables"
                 )
 
     def _is_ever_true(self, name: str, condition: Callable[[Driver], bool]) -> bool:
@@ -173,7 +178,7 @@ def _machine(
 
     members: dict[str, Any] = {"begin": begin, "__doc__": f"Drives {class_of(adapter).__name__} from {runs.path}."}
     members["_findings"] = {}
-    members["_unreachable_rules"] = staticmethod(cache(lambda: unreachable_rules(runs, roles, settled=settled)))
+    members["_unreached_rules"] = staticmethod(cache(lambda: unreached_rules(runs, roles, settled=settled)))
     for step_name in roles.driven:
         member = method_of(step_name)
         while member in members or hasattr(_Machine, member):  # such as an action `begin`

@@ -5,7 +5,6 @@ candidate, but it may change what the adapter does not observe: a refused `relea
 faulty `extend` would have accepted. So the actions take turns at being first.
 """
 
-import warnings
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
@@ -20,6 +19,7 @@ from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions, retract_assumption
 from dscheck.testing.model_based.drivable_steps import drivable_states
 from dscheck.testing.model_based.roles import Roles, WrongAdapter
+from dscheck.testing.strictness import report_warning
 
 _MAX_SEARCHED_STATES = 500
 _MAX_NESTING = 4  # An unrelated attribute may contain itself.
@@ -88,14 +88,14 @@ class Refusals:
                 yield calls.labels
 
     def report_untried(self) -> None:
-        """Warn of calls that no run can try. Log the actions that this run has not tried, unless another one does."""
+        """Fail if no run can try an action. Log those that this run has not tried, unless another one does."""
+        __tracebackhide__ = True
         system = self._runs.system
         for action in self.expected:
             for parameter in varying_parameters(system, action):
-                warnings.warn(
+                report_warning(
                     f"the set of the parameter `{parameter}` of `{action}` depends on the state, and `refuses` tries "
-                    f"no value outside it; {_FIXED_SET}",
-                    stacklevel=3,
+                    f"no value outside it; {_FIXED_SET}"
                 )
             note = (
                 f"{type(self._adapter).__name__} lists `{action}` of {system.protocol} in `refuses`, but it was "
@@ -104,10 +104,9 @@ class Refusals:
             if action in self._tried:
                 retract_assumption(note)
             elif _is_never_forbidden(self._runs, action, frozenset(self._roles.driven), self._roles.spontaneous):
-                warnings.warn(
+                raise WrongAdapter(
                     f"`refuses` lists `{action}`, but it is never tried, because its guard is false in no state that "
-                    "the test can reach; check the constants and `left_out`",
-                    stacklevel=3,
+                    "the test can reach; check the constants and `left_out`, or take it out of `refuses`"
                 )
             else:
                 log_assumptions([note])

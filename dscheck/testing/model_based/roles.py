@@ -64,7 +64,7 @@ def roles_of(
     driven = {}
     automatic = set()
     excluded = set(left_out)
-    possible = {rule.name for rule in system.rules if constant_truth(rule.guard) is not False}
+    possible = possible_rules(system)
     for name in names:
         if name in left_out:
             continue
@@ -88,6 +88,11 @@ def roles_of(
         if isgeneratorfunction(method := getattr(adapter, name, None)) or isasyncgenfunction(method):
             raise WrongAdapter(f"`{name}` of {_name(adapter)} contains `yield`, so calling it runs nothing; remove it")
     return Roles(driven, frozenset(automatic), frozenset(excluded))
+
+
+def possible_rules(system: System) -> set[str]:
+    """Return the names of the rules that the constants do not switch off."""
+    return {rule.name for rule in system.rules if constant_truth(rule.guard) is not False}
 
 
 def method_of(rule: str) -> str:

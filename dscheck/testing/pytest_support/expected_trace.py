@@ -124,13 +124,14 @@ class ExpectedTrace:
         return notes
 
 
-def expected_of(path: Path, shown: Path, timeout: float | None = None) -> ExpectedTrace:
+def expected_of(path: Path, shown: Path, timeout: float | None = None, *, strict: bool = False) -> ExpectedTrace:
     """Read the expectation for a trace.
 
     Args:
         path: the trace, or the sidecar of a trace in another format.
         shown: the same path, as it should appear in messages.
         timeout: the time limit per check, in seconds.
+        strict: whether a warning fails, unless the sidecar says.
 
     Raises:
         WrongSidecar: the expectation is invalid.
@@ -161,7 +162,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
     _refuse_renamed_check(table, specs, shown)
     headers = [header.other for _, header in found]
-    table = {**_expectation_in(headers, table, shown), **table}
+    table = {"strict": strict, **_expectation_in(headers, table, shown), **table}
     if not is_sidecar and (ignored := _ignored_in(headers, shown)):
         table["ignored"] = [*ignored, *table.get("ignored", ())]
     expected = _expected(

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from dscheck.testing import assumption_log, uncaptured
+from dscheck.testing import assumption_log, strictness, uncaptured
 from dscheck.testing.pytest_support.selection import SELECTION, SPEC_SUFFIX, Selection, has_suffix, is_collectable
 from dscheck.testing.pytest_support.settings import (
     ASSUMPTION,
@@ -23,6 +23,7 @@ from dscheck.testing.pytest_support.settings import (
     add_settings,
     marks_in,
     record_assumptions,
+    strict_in,
     validate_settings,
 )
 
@@ -47,6 +48,9 @@ def pytest_configure(config: pytest.Config) -> None:
     """Validate the settings and register the markers before collection starts."""
     validate_settings(config)
     config.add_cleanup(uncaptured.keep_terminal())  # pytest suspends its capture during this hook.
+    here = config.invocation_params.dir  # The tests may change the current folder.
+    project = here if here.is_relative_to(config.rootpath) else config.rootpath
+    config.add_cleanup(strictness.enter_session(strict_in(config), project))
     config.stash[_RETRACTED] = set()
     config.stash[SELECTION] = Selection(config.rootpath, config.getini("dscheck_paths"))
     config.addinivalue_line("markers", "dscheck: a check of a spec, or a recorded trace; `-m dscheck` selects them")

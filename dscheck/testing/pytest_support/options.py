@@ -8,12 +8,14 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from dscheck.base.diagnostics import UserError
 from dscheck.base.limits import default_memory_limit
 from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode
 from dscheck.host.cores import usable_cores
 from dscheck.testing.pytest_support.file_dependencies import are_unchanged, record_reads
 from dscheck.testing.pytest_support.result_cache import ResultCache, cache_key
 from dscheck.testing.pytest_support.settings import marks_in, number_in, seconds_in, seed_in
+from dscheck.testing.strictness import is_strict
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -48,11 +50,6 @@ def mark(item: pytest.Item) -> None:
             item.add_marker(name)
 
 
-def is_strict(config: pytest.Config) -> bool:
-    """Return whether vacuity warnings fail a check."""
-    return bool(config.getoption("dscheck_strict") or config.getini("dscheck_strict"))
-
-
 def result_cache_of(config: pytest.Config) -> ResultCache | None:
     """Return the session's result cache, or None if caching is disabled."""
     if RESULT_CACHE not in config.stash:
@@ -85,7 +82,7 @@ def check_options(config: pytest.Config, name: str) -> CheckOptions:
         return CheckOptions(
             checks=(name,),
             is_brief=True,
-            strict=is_strict(config),
+            strict=is_strict(),
             engine=config.getoption("dscheck_engine") or str(config.getini("dscheck_engine")),
             search=SearchMode(
                 config.getoption("dscheck_search") or str(config.getini("dscheck_search")), seed_in(config)
@@ -97,6 +94,8 @@ def check_options(config: pytest.Config, name: str) -> CheckOptions:
             ),
             native=NativeOptions(workers=workers, store=str(config.getini("dscheck_store"))),  # type: ignore[arg-type]
         )
+    except UserError as error:
+        raise NotMet(f"error: {error}\nhelp: {error.help}") from None
     except ValueError as error:
         raise NotMet(f"invalid dscheck settings: {error}") from None
 

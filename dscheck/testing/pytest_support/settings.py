@@ -32,14 +32,14 @@ def add_settings(parser: pytest.Parser) -> None:
     group.addoption("--dscheck-seed", metavar="N", help="Seed the random choices of guided search.")
     group.addoption("--dscheck-max-states", metavar="N", type=_number, help="Fail a check that exceeds N states.")
     group.addoption("--dscheck-timeout", metavar="SECONDS", type=float, help="Fail a check that exceeds this time.")
-    group.addoption("--dscheck-strict", action="store_true", help="Fail a check that has a vacuity warning.")
+    group.addoption("--dscheck-strict", action="store_true", help="Fail a check or an assertion that has a warning.")
     group.addoption("--dscheck-fresh", action="store_true", help="Ignore cached results and check everything again.")
     parser.addini("dscheck_engine", "Select the search engine: auto, native, reference or definition.", default="auto")
     parser.addini("dscheck_search", "Select the search order: auto, bfs or guided.", default="auto")
     parser.addini("dscheck_seed", "Seed the random choices of guided search.", default="0")
     parser.addini("dscheck_max_states", "Fail a check that exceeds this number of states.", default="")
     parser.addini("dscheck_timeout", "Fail a spec or trace check that exceeds this number of seconds.", default="")
-    parser.addini("dscheck_strict", "Fail a check that has a vacuity warning.", type="bool", default=False)
+    parser.addini("dscheck_strict", "Fail a check or an assertion that has a warning.", type="bool", default=None)
     parser.addini(
         "dscheck_paths",
         "Collect only specs and traces that match these patterns, relative to the root directory.",
@@ -75,6 +75,12 @@ def validate_settings(config: pytest.Config) -> None:
     timeout = config.getoption("dscheck_timeout")
     if timeout is not None and not 0 < timeout < float("inf"):
         raise pytest.UsageError(f"--dscheck-timeout {timeout:g} is not a positive number of seconds")
+
+
+def strict_in(config: pytest.Config) -> bool | None:
+    """Return whether pytest's command line or settings make warnings fail, or None if neither says."""
+    value = config.getoption("dscheck_strict") or config.getini("dscheck_strict")
+    return value if isinstance(value, bool) else None  # pytest 7 has an empty list for the default None.
 
 
 def number_in(config: pytest.Config, name: str, unit: str) -> int | None:

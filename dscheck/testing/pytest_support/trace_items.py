@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from dscheck.base.diagnostics import UserError
 from dscheck.base.source import contents_with_references
 from dscheck.report.text.assumptions import notes_on_files, warnings_of_trace
 from dscheck.report.text.traces_as_text import traces_as_text
@@ -20,6 +21,7 @@ from dscheck.testing.pytest_support.options import CheckItem, NotMet, display_pa
 from dscheck.testing.pytest_support.selection import sidecar_of
 from dscheck.testing.pytest_support.settings import record_assumptions
 from dscheck.testing.pytest_support.trace_detection import has_nothing_to_check
+from dscheck.testing.strictness import is_strict
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.syntax.files.input_files import trace_files
@@ -37,9 +39,11 @@ class TraceFile(pytest.File):
     def collect(self) -> Iterator[TraceItem]:
         """Yield one item, named after the expected result: `accepted` or `rejected`."""
         try:
-            expected = expected_of(self.path, display_path(self.path), seconds_of(self.config))
+            expected = expected_of(self.path, display_path(self.path), seconds_of(self.config), strict=is_strict())
         except WrongSidecar as error:
             raise self.CollectError(f"error: {error}") from None
+        except UserError as error:
+            raise self.CollectError(f"error: {error}\nhelp: {error.help}") from None
         except OSError as error:
             raise self.CollectError(f"error: {error.filename} cannot be read: {error.strerror}") from None
         yield TraceItem.from_parent(self, name=str(expected.outcome), expected=expected)

@@ -65,9 +65,9 @@ def explored(scripts, faults, bound, samples=0):
     if "drift" in options:
         options["drift"] = 0.25
     try:
-        assert_explored(scenario, bound=bound, samples=samples, **options)
+        assert_explored(scenario, bound=bound, samples=samples, assume="no-connection", **options)
     except AssertionError as error:
-        if not str(error).endswith(("check the ports", "start servers first")):  # These follow the whole search.
+        if not str(error).endswith("check the ports"):  # That follows the whole search.
             raise
     return found
 

@@ -8,7 +8,6 @@ import socket
 import sqlite3
 import time
 import unittest
-import warnings
 from contextlib import nullcontext, suppress
 from functools import partial
 from pathlib import Path
@@ -273,12 +272,12 @@ async def serves_datagrams(node):
 
 
 @pytest.mark.parametrize("main", [serves, serves_datagrams, lambda node: asyncio.sleep(3600)])
-def test_node_with_a_listening_socket_or_a_timer_gives_no_warning(main):
-    with warnings.catch_warnings(action="error", category=UserWarning):
-        assert assert_explored(lambda world: world.node("a", main), samples=0).unfinished == ("a",)
+def test_node_with_a_listening_socket_or_a_timer_is_not_stuck(main):
+    result = assert_explored(lambda world: world.node("a", main), samples=0, assume="no-connection")
+    assert result.unfinished == ("a",)
 
 
-def test_udp_client_that_waits_forever_gives_a_warning():
+def test_udp_client_that_waits_forever_is_unknown():
     async def client(node):
         socket.socket(type=socket.SOCK_DGRAM).sendto(b"query", ("server", 53))
         await asyncio.Event().wait()
@@ -287,7 +286,7 @@ def test_udp_client_that_waits_forever_gives_a_warning():
         world.node("server", serves_datagrams)
         world.node("client", client, after="server")
 
-    with pytest.warns(UserWarning, match="client"):
+    with pytest.raises(SimulationUnknown, match="client"):
         assert_explored(scenario, samples=0)
 
 

@@ -484,7 +484,8 @@ def test_every_schedule_gives_the_real_result(program):
     async def main(node):
         assert await program() == expected
 
-    explore_node(main, split=1, samples=10, bound=0 if getattr(program, "func", None) is socket_methods else 1)
+    bound = 0 if getattr(program, "func", None) is socket_methods else 1
+    explore_node(main, split=1, samples=10, bound=bound, assume="no-connection")
 
 
 @pytest.mark.parametrize(
@@ -715,7 +716,7 @@ def test_a_schedule_without_version_fields_keeps_localhost_as_the_address_of_the
 
     saved = tmp_path / "old.schedule"
     saved.write_text('{"format": "dscheck-schedule/1", "seed": 0, "deviations": [], "digest": ""}')
-    explore_node(main)
+    explore_node(main, assume="no-connection")
     monkeypatch.setenv("DSCHECK_REPLAY", str(saved))
     with pytest.raises(dscheck.SimulationFailure):
         explore_node(main)

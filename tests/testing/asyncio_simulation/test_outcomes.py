@@ -578,8 +578,8 @@ STATED = {
     "unfinished": (lambda: explore(idle, until=0.5), "returned in no run: a"),
     "cut off": (lambda: explore(idle, until=0.5), "1 stopped at 0.5 s"),
     "no downtime": (lambda: explore(idle, **RESTARTS), "restarted immediately"),
-    "no listener": (lambda: explore(connect_in_vain), "all were refused"),
-    "no client": (lambda: explore(listen), "accepted no connection in any run: a"),
+    "no listener": (lambda: explore(connect_in_vain, assume="no-connection"), "all were refused"),
+    "no client": (lambda: explore(listen, assume="no-connection"), "accepted no connection in any run: a"),
     "logged exception": (lambda: explore(partial(log_exception, KeyError)), "caught and logged: KeyError"),
     "ignored assertion": (lambda: explore(swallow_assertion, ignore_assertions_in="tests"), "ignored in: tests"),
     "first use": (fill_a_cache, "what only one run did"),
@@ -602,9 +602,3 @@ def test_a_pass_states_what_it_left_out(row):
     search, phrase = row
     result = search()
     assert phrase in "\n".join((result.text, *result.notes))
-
-
-@pytest.mark.usefixtures("patched_once")
-def test_a_node_that_can_never_continue_gets_a_warning():
-    with pytest.warns(UserWarning, match="returned in no run"):
-        assert explore(wait_forever).unfinished == ("a",)

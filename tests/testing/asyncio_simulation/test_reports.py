@@ -9,13 +9,11 @@ import random
 import socket
 import sys
 import time
-import warnings
 from contextlib import nullcontext, suppress
 
 import pytest
 
 from dscheck import SimulationFailure, SimulationUnknown, assert_explored
-from dscheck.testing.assumption_log import collecting
 from tests.support.fixtures.asyncio_systems import explore_node
 
 pytestmark = pytest.mark.second_tier
@@ -35,12 +33,13 @@ def test_a_node_that_returns_in_no_run_is_named_with_its_line(server):
         world.node("stuck", lambda node: wait_forever(), server=server)
         world.node("lucky", sometimes)
 
-    warns = warnings.catch_warnings(action="error") if server else pytest.warns(UserWarning, match="stuck")
-    with warns, collecting() as pytest_summary:
-        result = assert_explored(scenario, samples=10)
-    place = f"{__file__}:{inspect.getsourcelines(wait_forever)[1] + 1}"
-    assert result.unfinished == ("stuck",)
-    assert (place in str(result)) == (place in str(pytest_summary)) == (not server)
+    if server:
+        assert assert_explored(scenario, samples=10).unfinished == ("stuck",)
+        return
+    with pytest.raises(SimulationUnknown, match="stuck") as raised:
+        assert_explored(scenario, samples=10)
+    assert f"{__file__}:{inspect.getsourcelines(wait_forever)[1] + 1}" in str(raised.value)
+    assert "lucky" not in str(raised.value)
 
 
 def test_a_pass_counts_distinct_schedules_and_recommends_faults():
@@ -51,11 +50,10 @@ def test_a_pass_counts_distinct_schedules_and_recommends_faults():
     assert len(str(result).splitlines()) == 3
 
 
-@pytest.mark.filterwarnings("ignore:the main function")
 def test_a_pass_has_at_most_six_lines_and_keeps_all_notes():
     async def main(node):
         time.process_time(), time.thread_time(), os.times()
-        await wait_forever()
+        await asyncio.sleep(3600)
 
     result = assert_explored(lambda world: world.node("stuck", main), samples=0, allow_real_clock=True)
     assert (len(str(result).splitlines()), len(result.notes)) == (6, 4)

@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 
-from dscheck import SimulationFailure, assert_explored
+from dscheck import SimulationFailure, SimulationUnknown, assert_explored
 from tests.support.fixtures.asyncio_systems import explore_node, udp
 from tests.support.fixtures.recording_nodes import (
     explore_events,
@@ -53,14 +53,6 @@ def test_a_condition_that_cannot_be_false_is_refused(value):
 
     with pytest.raises(SimulationFailure, match="must return a Boolean"):
         assert_explored(scenario)
-
-
-def test_a_pass_says_if_no_node_listened():
-    async def main(node):
-        with suppress(OSError):
-            await asyncio.open_connection("a", 80)
-
-    assert "connections: all were refused" in str(explore_node(main))
 
 
 def test_a_pass_does_not_claim_an_impossible_fault():
@@ -147,7 +139,6 @@ def test_a_failing_sample_counts_if_its_condition_reads_the_monotonic_clock():
         assert_explored(scenario, bound=0)
 
 
-@pytest.mark.filterwarnings("ignore:the main function")
 def test_a_stuck_node_is_named_even_if_only_some_runs_have_it():
     def scenario(world):
         async def main(node):
@@ -158,7 +149,8 @@ def test_a_stuck_node_is_named_even_if_only_some_runs_have_it():
 
         world.node("a", main)
 
-    assert assert_explored(scenario, delay=2, samples=0).unfinished == ("spare",)
+    with pytest.raises(SimulationUnknown, match="spare"):
+        assert_explored(scenario, delay=2, samples=0)
 
 
 def test_a_node_needs_a_string_as_its_name():

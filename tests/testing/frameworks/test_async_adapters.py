@@ -280,7 +280,7 @@ def test_a_spontaneous_step_that_fails_in_the_spec_is_reported(spec):
         "    action add when n < 2:\n        n += 1\n        send M to Counter\n    on M:\n        assert n < 2\n"
     )
     dscheck.drive(Counter(), spec, ["Counter add"])
-    with pytest.warns(UserWarning, match="`on M` fails in P"):
+    with pytest.raises(AssertionError, match="`on M` fails in P"):
         dscheck.drive(Counter(), spec, ["Counter add"] * 2)
 
 

@@ -157,9 +157,9 @@ def test_a_machine_that_can_drive_no_step_fails(ticket):
     assert "no driven step of Ticket was enabled" in str(fails(dscheck.machine_for(ticket, Tickets), WrongAdapter))
 
 
-def test_a_driven_step_that_fails_in_the_spec_causes_a_warning(ticket):
+def test_a_driven_step_that_fails_in_the_spec_fails_the_test(ticket):
     ticket.write_text(ticket.read_text().replace("        ticket = 0\n", "        assert ticket > 3\n"))
-    with pytest.warns(UserWarning, match="the driven step `drop` fails in Ticket"):
+    with pytest.raises(AssertionError, match="the driven step `drop` fails in Ticket"):
         run_state_machine_as_test(dscheck.machine_for(ticket, Tickets), settings=settings(FAST, max_examples=5))
 
 
@@ -428,10 +428,11 @@ def test_some_candidate_run_must_satisfy_all_properties(spontaneous, forbidden, 
         (["choose"], ["merge"], "observe more variables"),
     ],
 )
-def test_a_driven_step_that_is_never_enabled_causes_a_warning(spontaneous, left_out, reason, tmp_path):
+def test_a_driven_step_that_is_never_enabled_is_reported(spontaneous, left_out, reason, tmp_path):
     spec = tmp_path / "fork.dsc"
     spec.write_text(FORK)
-    with pytest.warns(UserWarning, match=f"the driven step `finish` .*{reason}"):
+    expect = partial(pytest.raises, WrongAdapter) if reason == "in no state" else partial(pytest.warns, UserWarning)
+    with expect(match=f"the driven step `finish` .*{reason}"):
         run_state_machine_as_test(
             dscheck.machine_for(spec, Fork, spontaneous=spontaneous, left_out=left_out),
             settings=settings(FAST, max_examples=3),
@@ -500,11 +501,11 @@ def test_spontaneous_faults_may_be_listed(tmp_path, faults):
         run(["Node[0] ping (q = Node[1])", faults[0].replace("Node[1]", "Node[2]")])
 
 
-def test_a_start_that_fails_in_the_spec_causes_a_warning(tmp_path):
+def test_a_start_that_fails_in_the_spec_fails_the_test(tmp_path):
     spec = tmp_path / "start.dsc"
     start = "    on start:\n        choose x in 0..1:\n            assert x == 0\n"
     spec.write_text(f"protocol Start\nprocess P:\n    var n: 0..1 = 0\n{start}    action tick:\n        n = 1 - n\n")
-    with pytest.warns(UserWarning, match="some initial states of Start fail"):
+    with pytest.raises(AssertionError, match="some initial states of Start fail"):
         dscheck.drive(SimpleNamespace(tick=print, observe=lambda: {"P.n": 0}), spec, [])
 
 

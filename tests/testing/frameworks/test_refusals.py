@@ -173,10 +173,10 @@ def test_only_a_running_process_with_a_false_guard_is_called(drive, spec, steps)
 
 
 @pytest.mark.parametrize("spec", [TIMER, TIMED], ids=["timer", "real time"])
-def test_a_guard_that_is_false_only_before_a_spontaneous_step_warns(drive, spec):
+def test_a_guard_that_is_false_only_before_a_spontaneous_step_is_refused(drive, spec):
     door = Door()
     door.observe = lambda: {"P.visits": door.visits}
-    with pytest.warns(UserWarning, match="`enter`.* never tried"):
+    with pytest.raises(WrongAdapter, match=r"`enter`.* never tried"):
         drive(door, ["P enter"], spec, spontaneous=["timeout t"])
     assert door.forbidden_calls == 0
 

@@ -235,8 +235,6 @@ def test_collection_agrees_with_the_command(pytester, names, strict):
         if name in names and row.strict == strict and not (row.name or row.constants):
             folder = pytester.mkdir(name)
             (folder / row.file).write_text(row.text)
-            if strict and not is_spec(row):
-                (folder / "run.trace.toml").write_text("strict = true\n")
             expected[name] = "passed" if row.outcome == "pass" else "failed"
     arguments = ["-p", "dscheck.integrations.pytest_plugin", "-p", "no:unraisableexception", "--assert=plain"]
     arguments += ["--continue-on-collection-errors", f"--dscheck-max-states={MAX_STATES}", "--tb=no"]
@@ -262,10 +260,13 @@ final: true
 """
 RANGE = TRIP.replace("<= wait", "<= wait for wait")
 CONTRADICTORY = TRIP + "    given T(got) < T(sent)\n"
+LONGEST = "    query longest = max T(got) - T(sent)\n"
+NUMBER = TRIP[: TRIP.index(LONGEST)] + LONGEST
 TIMEOUT = EXPECTED_TRIP.replace("wait", "timeout")
 TIMED = "timing t:\n    param wait = 1ms in [0, 2s]\n    query long = always wait >= 1s\n    expect long\n"
 SEARCH = COUNTER.replace("LIMIT", "search")
 HOLDS, VIOLATES = dscheck.assert_holds, dscheck.assert_violates
+TWINS = {"compared number", "only an always query", "keyword and settings"}
 CALLS = {
     "true query": (HOLDS, TRIP, ["in_time"], {}, "passes"),
     "false query": (HOLDS, TRIP, ["in_time"], {"wait": 10}, "fails"),
@@ -280,13 +281,16 @@ CALLS = {
     "block with a false query": (HOLDS, COUNTER + TRIP, ["trip"], {"wait": 10}, "fails"),
     "false query beside a protocol": (HOLDS, COUNTER + TRIP, [], {"wait": 10}, "passes"),
     "property and false query": (HOLDS, COUNTER + TRIP, ["small", "in_time"], {"wait": 10}, "fails"),
-    "number": (HOLDS, TRIP, ["longest"], {}, "warns"),
+    "number": (HOLDS, TRIP, ["longest"], {}, "fails"),
     "compared number": (HOLDS, TRIP + "    expect longest <= wait\n", ["longest"], {}, "passes"),
     "number that is too large": (HOLDS, TRIP + "    expect longest < 20\n", ["longest"], {}, "fails"),
-    "chance": (HOLDS, COIN, ["wins"], {}, "warns"),
-    "strict chance": (HOLDS, COIN, ["wins"], {"strict": True}, "fails"),
-    "keyword and parameter": (HOLDS, TIMEOUT, [], {"timeout": 10}, "warns"),
-    "strict keyword and parameter": (HOLDS, TIMEOUT, [], {"timeout": 10, "strict": True}, "fails"),
+    "chance": (HOLDS, COIN, ["wins"], {}, "fails"),
+    "only numbers": (HOLDS, NUMBER, [], {}, "fails"),
+    "block of numbers": (HOLDS, COUNTER + NUMBER, ["trip"], {}, "fails"),
+    "only an always query": (HOLDS, TRIP.replace(LONGEST, ""), [], {"strict": True}, "passes"),
+    "number beside an always query": (HOLDS, TRIP, [], {}, "warns"),
+    "strict number beside an always query": (HOLDS, TRIP, [], {"strict": True}, "fails"),
+    "keyword and parameter": (HOLDS, TIMEOUT, [], {"timeout": 10}, "fails"),
     "parameter in settings": (HOLDS, TIMEOUT, [], {"settings": {"timeout": 10}}, "fails"),
     "keyword and settings": (HOLDS, TIMEOUT, [], {"timeout": 60, "settings": {"timeout": 25}}, "passes"),
     "constant called strict": (VIOLATES, COUNTER.replace("LIMIT", "strict"), ["small"], {"strict": 3}, "passes"),
@@ -300,7 +304,7 @@ CALLS = {
 @pytest.mark.parametrize(
     ("assertion", "text", "names", "keywords", "expected"),
     [
-        pytest.param(*row, id=name, marks=pytest.mark.second_tier if row[-1] == "passes" else ())
+        pytest.param(*row, id=name, marks=pytest.mark.second_tier if row[-1] == "passes" and name not in TWINS else ())
         for name, row in CALLS.items()
     ],
 )
@@ -316,11 +320,19 @@ def test_an_error_quotes_the_whole_value(tmp_path):
 
 
 def test_a_warning_points_at_the_call(tmp_path):
+    (tmp_path / "spec.dsc").write_text(TRIP)
+    with pytest.warns(UserWarning, match="`longest`") as issued:
+        dscheck.assert_holds(tmp_path / "spec.dsc")
+    assert [warning.filename for warning in issued] == [__file__]
+
+
+def test_a_keyword_of_conformance_that_is_also_a_constant_fails(tmp_path):
     spec = tmp_path / "spec.dsc"
     spec.write_text(COUNTER.replace("HALF", "timeout"))
-    with pytest.warns(UserWarning, match='settings={"timeout": 60}') as issued:
-        dscheck.assert_conforms([{"node": "P", "action": "inc"}], spec, timeout=60)
-    assert [warning.filename for warning in issued] == [__file__]
+    steps = [{"node": "P", "action": "inc"}]
+    with pytest.raises(AssertionError, match='"timeout": 60'):
+        dscheck.assert_conforms(steps, spec, timeout=60)
+    dscheck.assert_conforms(steps, spec, timeout=60, settings={"timeout": 1})
 
 
 @pytest.mark.second_tier

@@ -1,5 +1,6 @@
 """A model-based test that would compare nothing, or leave steps out, is refused or says so."""
 
+from contextlib import closing
 from types import SimpleNamespace
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 import dscheck
 from dscheck.testing.assumption_log import collecting
 from dscheck.testing.model_based.drivable_steps import StaleRun
-from dscheck.testing.model_based.driver import AnotherWay
+from dscheck.testing.model_based.driver import AnotherWay, Deviation
 from dscheck.testing.model_based.roles import WrongAdapter
 
 SPEC = """protocol Count
@@ -116,15 +117,55 @@ def test_a_machine_that_drives_nothing_is_refused(write):
         dscheck.machine_for(write(NEVER), Complete, left_out=["add"])().teardown()
 
 
-WARNINGS = {
-    "unreachable step": (NEVER, {}, "`reset` is enabled in no state"),
-    "failing driven step": (FAILING, {}, "driven step `jam` fails"),
-    "failing spontaneous step": (FAILING, {"spontaneous": ["jam"]}, "spontaneous step `jam` fails"),
+UNTESTED = {
+    "unreachable step": (NEVER, {}, WrongAdapter, "`reset` is enabled in no state", "reset"),
+    "failing driven step": (FAILING, {}, AssertionError, "driven step `jam` fails", "jam"),
+    "failing spontaneous step": (FAILING, {"spontaneous": ["jam"]}, AssertionError, "step `jam` fails", "jam"),
 }
 
 
-@cases(WARNINGS)
-def test_a_machine_warns_of_a_step_that_it_does_not_test(write, row):
-    actions, options, phrase = row
-    with pytest.warns(UserWarning, match=phrase):
+@cases(UNTESTED)
+def test_a_step_that_a_machine_cannot_test_fails_unless_it_is_left_out(write, row):
+    actions, options, error, phrase, step = row
+    with pytest.raises(error, match=phrase):
         dscheck.machine_for(write(actions), Complete, **options)().teardown()
+    dscheck.machine_for(write(actions), Complete, left_out=[step])().teardown()
+
+
+def test_a_step_that_the_constants_switch_off_is_only_named(write):
+    spec = write("    action reset when RESETS and n == 2:\n        n = 0\nconst RESETS = false\n")
+    with collecting() as log:
+        dscheck.machine_for(spec, Complete)().teardown()
+    assert any("`reset`" in text for text in log)
+
+
+def test_a_step_beyond_the_search_is_a_warning(write, monkeypatch):
+    monkeypatch.setattr("dscheck.testing.model_based.drivable_steps.MAX_STATES", 1)
+    machine = dscheck.machine_for(write(NEVER), Complete)
+    with pytest.warns(UserWarning, match="`reset`"):
+        machine().teardown()
+    monkeypatch.setattr("dscheck.testing.strictness._sessions", [(True, None)])
+    with pytest.raises(AssertionError, match="`reset`"):
+        machine().teardown()
+
+
+def test_a_failing_step_does_not_hide_a_deviation(write):
+    class Stuck(Complete):
+        def add(self, _):
+            pass
+
+    machine = dscheck.machine_for(write(FAILING), Stuck)()
+    with pytest.raises(Deviation), closing(SimpleNamespace(close=machine.teardown)):
+        machine.under_way.do(*machine.under_way.enabled("add"))
+
+
+def test_a_refusal_that_no_run_can_try_fails(write):
+    class Refusing(Complete):
+        refuses = {"reset": None}  # noqa: RUF012
+
+        def reset(self, _):
+            self.n = 0
+
+    dscheck.drive(Refusing(), write("    action reset when n > 0:\n        n = 0\n"), [ADD])
+    with pytest.raises(WrongAdapter, match="never tried"):
+        dscheck.drive(Refusing(), write("    action reset when not is_lit:\n        n = 0\n"), [ADD])

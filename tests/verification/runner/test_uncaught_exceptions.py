@@ -83,6 +83,6 @@ def test_doubt_is_in_every_format():
         assert "excepthook" in render_report(report, form), form
 
 
-def test_strict_in_pyproject_does_not_apply_to_logs():
+def test_strict_in_pyproject_applies_to_logs():
     Path("pyproject.toml").write_text("[tool.dscheck]\nstrict = true\n", "utf-8")
-    assert defaults_for(verify) == {}
+    assert defaults_for(verify) == {"strict": "True"}
