@@ -33,6 +33,7 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults, TimeUnit
 from dscheck.traces.options import DEFAULT_CONTEXT, UNSET, IsolationLevel, Ticks, VerifyOptions
 from dscheck.traces.verdict import TraceReport
+from dscheck.verification.explaining.masking.results import masked
 from dscheck.verification.runner.fixture_records import with_fixtures_weighed
 from dscheck.verification.runner.trace_inputs import NotATrace, TraceLike, require_valid_records, trace_sources
 from dscheck.verification.runner.verification import verify as verify_traces
@@ -119,8 +120,11 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
     skipped: list[str] = []
     names = trace_files(paths, skipped)
     runs = Runs(options.with_needs(separates_systems=True), len(names), raised)
-    with GoCache(form, options).watching() as cache:
-        parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
+    try:
+        with GoCache(form, options).watching() as cache:
+            parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
+    except TraceError as error:
+        raise _without_secrets(error, VerifyOptions(reading=options)) from None
     executions = Counter(part.file for part in parts)
     for log in group_rotations(names) if options.merge is not False else ():
         files = [names[at] for at in log if names[at] in executions]
@@ -374,12 +378,20 @@ def verify(
         report = with_fixtures_weighed(report, trace, options)
         require_valid_records(report, sources, options)
     except (NotATrace, TraceError, WrongQuestion) as error:
-        raise _for_the_caller(error) from None
+        raise _for_the_caller(_without_secrets(error, options)) from None
     if any(isinstance(source, str) and not isinstance(source, NamedText) for source in sources):
         return replace(report, text=traces_as_text(report).rstrip("\n"))
     # No command could name an input that is in memory.
     results = tuple(with_keywords_in(result, "command") for result in report.traces)
     return replace(report, traces=results, text=traces_as_text_with_keywords(report).rstrip("\n"))
+
+
+def _without_secrets(error: Exception, options: VerifyOptions) -> Exception:
+    """Mask the line or the record that an error quotes."""
+    error.args = masked(error.args, options)
+    if isinstance(error, TraceError):
+        error.message, error.help = masked((error.message, error.help), options)
+    return error
 
 
 def _for_the_caller(error: Exception) -> Exception:

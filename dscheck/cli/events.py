@@ -31,8 +31,10 @@ from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_YEAR, SECOND, 
 from dscheck.traces.logs.templates.listing import listing
 from dscheck.traces.logs.templates.needs import INTERNAL_FIELDS
 from dscheck.traces.logs.templates.reader import RuleReader
+from dscheck.traces.options import VerifyOptions
 from dscheck.verification.binding.declared.fields import read_rule_file
 from dscheck.verification.binding.declared.translation import Translator
+from dscheck.verification.explaining.masking.results import masked
 from dscheck.verification.inputs.supervision import unreadable
 from dscheck.verification.runner.drafts import drafted_meanings
 
@@ -67,6 +69,7 @@ def events(logs: tuple[str, ...], rules: str | None, **given: Any) -> int:
     reject_specs(logs)
     files = trace_files(logs, [])
     options = reading_from(given).with_run(files=tuple(files), among_others=len(files) > 1)
+    stated = VerifyOptions(rules=rules, reading=options)
     try:
         mapping = mapping_of(options)
         describes_only_lines = bool(mapping.parts or mapping.times.layout) and not (mapping.rules or mapping.pattern)
@@ -74,9 +77,10 @@ def events(logs: tuple[str, ...], rules: str | None, **given: Any) -> int:
         shows_lines = rules is not None or maps_events or options.pattern is not None
         form = given["source_format"]
         lines = _lines(files, form, options, rules) if shows_lines else _templates(files, form, options)
-        write_stdout("".join(f"{printable(line)}\n" for line in lines), document=True)
+        shown = masked(list(lines), stated, files)
+        write_stdout("".join(f"{printable(line)}\n" for line in shown), document=True)
     except TraceError as error:
-        write_stderr(unreadable_as_text(unreadable(error)))
+        write_stderr(unreadable_as_text(masked(unreadable(error), stated, files)))
         return EXIT_INVALID_INPUT
     return EXIT_MET
 
@@ -114,7 +118,7 @@ def _lines(files: Sequence[str], form: str | None, options: ReadOptions, rules: 
         # Standard input cannot be read again, so only its events are shown.
         for number, text in open_source(file).lines("backslashreplace") if Path(file).is_file() else ():
             if text.strip():
-                shown.setdefault(Place(file, number), [f"-  {text[:_MAX_TEXT]}"])
+                shown.setdefault(Place(file, number), [f"-  {text[:_MAX_TEXT]}{'…' * (len(text) > _MAX_TEXT)}"])
         for place in sorted(shown, key=lambda place: (place.file, place.line)):
             yield from (f"{place}  {text}" for text in shown[place])
         yield from (f"unreadable: {doubt}" for trace in traces for doubt in trace.unparsed)

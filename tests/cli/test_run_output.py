@@ -7,6 +7,7 @@ import sys
 
 import pytest
 
+from dscheck.cli.own_files import is_report
 from tests.support.fixtures.run_files import IDLE, needs_linux, write_run_file
 
 pytestmark = [needs_linux, pytest.mark.second_tier]
@@ -32,3 +33,19 @@ def test_page_has_the_log_and_only_a_failed_run_is_kept(tmp_path, line, code):
     assert f'"{line}"' in (tmp_path / "page.html").read_text("utf-8")
     assert len(list((tmp_path / "temporary").glob("dscheck-run-*"))) == code
     assert len(list((tmp_path / "temporary").glob("*/*/run.log"))) == code
+
+
+@pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
+@pytest.mark.parametrize("ending", [f"echo ready; {IDLE}", "exit 3"])
+def test_no_format_has_a_secret_that_a_node_has_printed(tmp_path, form, ending):
+    node = f"echo works; echo goes wrong at postgres://app:hunter$((1 + 1))@db; {ending}"
+    result = run(tmp_path, "--format", form, nodes={"1": node})
+    assert result.returncode in (1, 2)
+    assert "app:***@db" in result.stdout
+    assert "hunter2" not in result.stdout + result.stderr
+
+
+@pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
+def test_report_of_runs_is_known_as_one(tmp_path, form):
+    run(tmp_path, "--format", form, "-o", "out")
+    assert is_report(tmp_path / "out")

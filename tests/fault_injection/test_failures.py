@@ -118,13 +118,13 @@ def test_uncaught_exception_is_preferred_unless_it_came_too_late(run):
 
 def test_stall_quotes_what_changed_among_the_faults(run):
     run.add(*(f"{at / 100} 1 beat {at}" for at in range(900)))
-    run.add("1 c works", "1.1 dscheck pause of 1 begins", "1.5 1 lease lost, password=x", "2 c gives up")
+    run.add("1 c works", "1.1 dscheck pause of 1 begins", "1.5 1 lease lost", "2 c gives up")
     quotes = last_lines_of_all(run.config, run.log, since=run.seen.progress[-1])
     assert [(line.text, line.similar, line.is_last) for line in quotes if line.line > 102] == [
         ("works", 0, False),
         ("beat 101", 798, False),
         ("pause of 1 begins", 0, False),
-        ("lease lost, password=***", 0, False),
+        ("lease lost", 0, False),
         ("gives up", 0, True),
     ]
     assert all(run.log.lines()[line.line - 1].name == line.process for line in quotes)

@@ -31,7 +31,7 @@ from dscheck.fault_injection.judging.histories import is_unread, lines_before, t
 from dscheck.fault_injection.messages import LOG_NAME, Verification, VerifyRequest, Violation
 from dscheck.language.rules.templates import Template
 from dscheck.report.text.assumptions import WARNING, caveats_of_passes
-from dscheck.run_results.runs import RunOutcome, RunVerdict
+from dscheck.run_results.runs import RunOutcome, RunResult, RunVerdict
 from dscheck.traces.checks import CHECKS
 from dscheck.traces.checks.ownership import recording_ownership
 from dscheck.traces.errors import TraceError
@@ -54,6 +54,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport
 from dscheck.verification.binding.rule_runs import asks_for_other_checks, may_use_spec, rule_run_for, templates_of_run
 from dscheck.verification.deciding.unexamined_options import EXAMINE_THE_END
+from dscheck.verification.explaining.masking.results import masked
 from dscheck.verification.runner.verification import verify
 
 _ORDER_OPTIONS = ("--order", "total", "--skew", "0")  # One socket orders the lines, and one clock dates them.
@@ -143,6 +144,10 @@ class Verifier:
         with recording_ownership() as changes:
             verification = self._timed(config, folder, request, seconds)
         return replace(verification, ownership=tuple(changes))
+
+    def without_secrets(self, config: RunConfig, run: RunResult) -> RunResult:
+        """Mask what a run quotes from its log, or from the replies of a store."""
+        return masked(run, self._parse(config.verify))
 
     def _reads_only_templates(self, config: RunConfig) -> bool:
         options = self._parse(config.verify)

@@ -21,7 +21,6 @@ from dscheck.base.record import mutable, record
 from dscheck.run_results.runs import OutputLine
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
-from dscheck.verification.explaining.excerpts.masking import masked
 
 MICROSECONDS = 1_000_000  # in a second
 UNKNOWN_WRITER = "?"  # a short-lived child that was reaped before its line was read
@@ -203,5 +202,4 @@ class RunLog:
 
 
 def _quote(text: str) -> str:
-    """Shorten a text, and hide its secrets, also one that the cut would leave unrecognizable."""
-    return masked(text[: 4 * _MAX_QUOTE_WIDTH])[:_MAX_QUOTE_WIDTH]
+    return text if len(text) <= _MAX_QUOTE_WIDTH else f"{text[: _MAX_QUOTE_WIDTH - 1]}…"

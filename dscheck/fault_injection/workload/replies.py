@@ -21,7 +21,6 @@ from typing import NamedTuple, Protocol, runtime_checkable
 
 from dscheck.base.record import record
 from dscheck.fault_injection.config.workload import CAS, DEQUEUE, READ, WRITE
-from dscheck.verification.explaining.excerpts.masking import masked
 
 FIRST_VALUE = 7_000_001  # Few other numbers in a reply have seven digits.
 LAST_VALUE = 9_999_999
@@ -150,8 +149,8 @@ def timed_out(seconds: float) -> TimedOut:
 
 
 def shortened(text: str) -> str:
-    """Return the beginning of a text, on one line and without secrets, such as the password in a URL."""
-    line = masked(" ".join(text[: 10 * _MAX_QUOTED].split()))
+    """Return the beginning of a text, on one line."""
+    line = " ".join(text[: 10 * _MAX_QUOTED].split())
     return line if len(line) <= _MAX_QUOTED else f"{line[:_MAX_QUOTED]}…"
 
 

@@ -59,6 +59,7 @@ from dscheck.verification.deciding.program_logs import (
     with_program_note,
     with_spec_advice,
 )
+from dscheck.verification.inputs.used_specs import note_spec
 
 _MAX_LISTED = 6
 STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))
@@ -284,6 +285,7 @@ class TraceSpecs:
 
     def _read(self, path: str) -> CheckedSpec:
         if path not in self._specs:
+            note_spec(path)
             self._specs[path] = read_spec(SourceFile.read(Path(path)))
         return self._specs[path]
 

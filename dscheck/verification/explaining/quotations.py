@@ -27,7 +27,6 @@ from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.verification.deciding.drawing.diagrams import with_labels
 from dscheck.verification.deciding.drawing.source_lines import lines_in
 from dscheck.verification.deciding.run_cases import formats_of
-from dscheck.verification.explaining.excerpts.masking import masked
 
 _MAX_LENGTH = 160  # A longer message is shortened to its start and its values.
 _MAX_WHOLE_RECORD = 60  # A longer record is quoted only with the fields that matter.
@@ -82,7 +81,7 @@ def _with_quoted_warnings(
     for warning in quotable_warnings(finding):
         place = warning.place
         if place is not None and (line := _without_time(entries[place]) if place in entries else rows.get(place)):
-            quoted = replace(warning, reason=f"{warning.reason} The line is `{masked(_shortened(line, ()))}`.")
+            quoted = replace(warning, reason=f"{warning.reason} The line is `{_shortened(line, ())}`.")
             warnings = tuple(quoted if one is warning else one for one in finding.warnings)
             doubts = tuple(quoted if one is warning else one for one in finding.doubts)
             finding = replace(finding, warnings=warnings, doubts=doubts)
@@ -138,9 +137,8 @@ def _quoted(
         if place is None:
             return event
         if place not in entries:
-            return replace(event, quote=masked(rows.get(place, event.quote)))
-        quote = _message(entries[place], Witness(place, event.name), keys, of_rule=False)
-        return replace(event, quote=quote if place in own else masked(quote))
+            return replace(event, quote=rows.get(place, event.quote))
+        return replace(event, quote=_message(entries[place], Witness(place, event.name), keys, of_rule=False))
 
     if (diagram := finding.diagram) is not None:
         finding = replace(finding, diagram=replace(diagram, events=tuple(map(with_line, diagram.events))))

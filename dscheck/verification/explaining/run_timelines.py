@@ -38,13 +38,12 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.evaluating.bounds import Column
 from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.verification.binding.rule_runs import rule_run_for, templates_of_run
-from dscheck.verification.explaining.excerpts.masking import masked
+from dscheck.verification.explaining.masking.results import masked
 
 MAX_LINES = 30_000
 MAX_OPERATIONS = 10_000
 _MAX_LINE_WIDTH = 300
 _MAX_OPERATION_WIDTH = 80
-_MAX_SECRET_LENGTH = 500  # Secrets are sought this far beyond the width, so that one is not missed for being cut.
 _PARTS = 1000  # of a run, about one for each pixel
 _MAX_CELLS = 50_000  # A cell is one part of one lane.
 _AROUND_CORE = 30  # lines on either side
@@ -78,6 +77,10 @@ def timeline_of(run: RunResult, options: VerifyOptions) -> RunTimeline:
     Raises:
         OSError: a file cannot be read.
     """
+    return masked(_timeline(run, options), options)
+
+
+def _timeline(run: RunResult, options: VerifyOptions) -> RunTimeline:
     rules = rule_run_for((), options) if options.rules else None
     templates = () if run.trace else templates_of_run(rules, options, has_trace=False)
     log = _read_columns(run.log, templates)
@@ -137,8 +140,6 @@ def _part_of(times: Column, seconds: float, parts: int) -> Numbers:
 
 
 def _shortened(text: str, width: int) -> str:
-    """Mask secrets such as passwords, since people share the report, and cut the text to a width."""
-    text = masked(text[: width + _MAX_SECRET_LENGTH])
     return text if len(text) <= width else text[: width - 1] + "…"
 
 

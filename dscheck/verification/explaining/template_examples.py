@@ -19,7 +19,6 @@ from dscheck.traces.logs.sentences.kinds import kinds_of
 from dscheck.traces.logs.sentences.lines import Sampled, form_of, sample_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import ShownLine, TraceReport, TraceResult
-from dscheck.verification.explaining.excerpts.masking import masked
 from dscheck.verification.inputs.limits import VerificationLimits
 
 _MAX_UNMATCHED = 8  # kinds of line
@@ -77,7 +76,6 @@ def _as_matched(member: Sampled, templates: Sequence[Template]) -> ShownLine | N
 
 
 def _shown(member: Sampled, text: str, template: Template | None = None) -> ShownLine:
-    text = masked(text)
     text = text if len(text) <= _MAX_LENGTH else f"{text[:_MAX_LENGTH]}…"
     match = template.exact.search(text) if template else None
     parts = _parts(template, match) if template and match else [("", text)]

@@ -153,9 +153,3 @@ def test_set_that_shows_each_element_twice_has_only_its_real_duplicates():
     assert elements(7000003, 7000002, 7000003) == [7000002, 7000003, 7000003]
     with pytest.raises(Indeterminate):
         elements(7000003, rest="key3/7000002 7000004")
-
-
-@pytest.mark.second_tier
-def test_quoted_reply_hides_a_password():
-    reply = reply_of_command(1, "cannot reach postgresql://app:hunter2@127.0.0.1:5001/db", "key")
-    assert "hunter2" not in str(reply)

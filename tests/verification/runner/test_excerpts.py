@@ -14,7 +14,6 @@ from dscheck.report.serialization.reports import report_as_json
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.logs.syntax.service_logs.exact_order import EXACT_ORDER
 from dscheck.verification.explaining.excerpts import lines, rejections
-from dscheck.verification.explaining.excerpts.masking import masked
 from tests.support.rule_logs import verified, verified_files
 
 VOTED = 'event voted = "node {node} votes for {candidate}"\n'
@@ -176,36 +175,6 @@ def test_only_text_and_html_have_the_excerpt(tmp_path):
     for render in (report_as_json, report_as_junit, report_as_sarif, report_as_github):
         assert "forgets" not in render(report)
     assert not any(key.startswith("@") for key in report.traces[0].findings[0].data)
-
-
-@pytest.mark.parametrize(
-    "text",
-    [
-        "password=hunter2",
-        "DB_PASSWORD: 'a hunter2'",
-        '{"client_secret": "hunter2"}',
-        "--password hunter2",
-        "redis://:hunter2@db",
-        "amqp://app:p@hunter2@db/0",
-        "Authorization: Basic hunter2",
-        "sent Bearer abchunter2",
-        "/v1?api_key=hunter2&x=1",
-        "token=hunter2",
-        "app:hunter2@tcp(db:3306)/shop",
-        "SECRET_KEY_BASE=hunter2",
-        "got ghp_hunter2hunter2hunter2",
-    ],
-)
-def test_secret_is_masked(text):
-    assert "hunter2" not in masked(text)
-
-
-@pytest.mark.parametrize(
-    "text",
-    ["token=17", 'token="17"', "has_token=False", "passes the token to 2", "http://db:5432/a", "--- PASS: TestA"],
-)
-def test_protocol_value_is_not_masked(text):
-    assert masked(text) == text
 
 
 @pytest.mark.parametrize(

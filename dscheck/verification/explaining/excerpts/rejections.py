@@ -32,7 +32,6 @@ from dscheck.verification.explaining.excerpts.lines import (
     last_lines_of,
     lines_around,
 )
-from dscheck.verification.explaining.excerpts.masking import masked
 from dscheck.verification.explaining.excerpts.selection import MAX_LENGTH, Focus, repetitions, selected
 from dscheck.verification.explaining.excerpts.silent_holders import with_silent_holder
 from dscheck.verification.explaining.excerpts.writers import assign_writers, mark_faults
@@ -160,7 +159,7 @@ def _described(
     for line in chosen:
         yield ExcerptLine(
             line.place,
-            _without_middle(masked(line.text)),
+            _without_middle(line.text),
             times.get(line.place, ""),
             line.label,
             is_in_core=line in focus.core,

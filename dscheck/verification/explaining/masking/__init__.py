@@ -1,0 +1,10 @@
+"""Hides the secrets that a report has taken from a log, or from the output of a program.
+
+Hundreds of messages quote a line or a value, so none of them masks anything. Checks compare what was logged, and
+`masked` rewrites the finished result, from which every format is rendered:
+
+    forms       recognizes a secret by its surroundings, as in `password=hunter2`
+    statements  says which of those the user has written: the template `password={pw}`, or a spec's `token = Node[0]`
+    texts       masks one text, also where a secret has lost its surroundings: `pw=hunter2`, or `…ter2@db`
+    results     finds the texts of a result, and the lines that it cites
+"""
