@@ -26,6 +26,17 @@ class DoubtName(Enum):
     # Clocks and messages
 
     # Locks and leaders
+    SHARED_NODE = "shared-node", "no node stands for several threads or processes that compete", "--field node=KEY"
+    UNREAD_HOLDER = "unread-holder", "every hold or leadership begins at a line that was read"
+    ONE_HOLDER = "one-holder", "only one node holds a lock or leads in this run"
+    UNNAMED_LOCK = "unnamed-lock", "an acquire without a name is of a lock of its own", "--field lock=KEY"
+    ONLY_READERS = "only-readers", "every hold is shared", "--field mode=KEY"
+    SKIPPED_TERM = "skipped-term", "the value that a template skips is no term", "--field term=null"
+    LINE_ORDER = "line-order", "the lines are in real-time order", "--order total"
+    SIMULATED_TIME = "simulated-time", "the logger's timestamps order the events", "--field ts=KEY"
+    TIME_UNIT = "time-unit", "the times without a unit are nanoseconds", "--time-unit ns"
+    UNTIMED_LEASE = "untimed-lease", "no hold outlasts its lease"
+    SEPARATE_RUNS = "separate-runs", "files that were written at the same time are separate runs", "--separate"
 
     # Replicas, fencing and histories
 

@@ -5,7 +5,8 @@ tick its clock on every line, and may log a release in a `finally` although its 
 
 - causality is checked by `logged_clocks`;
 - locks and leaders are compared in real time, and need no chain of messages between two holders;
-- a release without a hold is ignored, nested holds of one node are one hold, and shared holds may overlap;
+- a release without a hold is ignored, but is a doubt if another node holds the lock then;
+- nested holds of one node are one hold, and shared holds may overlap;
 - a lock may be a semaphore;
 - only the terms that leaders claim are compared, and they need not be numbers.
 """
@@ -19,18 +20,25 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.causality.broadcasts import with_one_clock_per_broadcast
 from dscheck.traces.causality.columns import TableTooLarge, columns_of, once_per_trace
+from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.checks import causality, compound_terms, delivery, mutual_exclusion, semaphores, single_leader
 from dscheck.traces.checks.definition import TraceCheck
-from dscheck.traces.events.arrays import distinct_numbers, np
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
+from dscheck.traces.events.arrays import Marks, distinct_numbers, np
 from dscheck.traces.events.clock_kinds import VECTOR, with_clocks
-from dscheck.traces.events.event import CRASH, Trace, marks_observation
+from dscheck.traces.events.event import CRASH, Event, Trace, marks_observation
 from dscheck.traces.events.packed_events import SHARED, kinds_of, marks_of, packed
 from dscheck.traces.events.stated_meanings import STATED_MEANINGS
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, accepted, assuming
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import VerifyOptions
 
 REPEATED_ACQUIRES = "repeated acquires"  # among the counts of an acceptance
 _REPEATED = "@repeated"  # in `Event.other` of such an acquire
+NESTED_HOLDS = "nested holds"  # likewise, the repeated acquires that have a release of their own, unlike a renewal
+_NESTED = "@nested"  # in `Event.other` of the outer release
+_LONE = "@lone"  # in `Event.other` of a release without a hold, the name of its lock
 _ONLY_LOCK = "the lock"
 _MEANT = frozenset({CRASH, *(row.action for row in STATED_MEANINGS.values())})  # the actions that checks read
 
@@ -52,7 +60,9 @@ def check_loosely(check: TraceCheck, trace: Trace, options: VerifyOptions) -> Tr
 
     if check.name == mutual_exclusion.CHECK:
         finding = _noting_repetitions(_for_each_reader(trace, lambda changed: _in_real_time(changed, run)), trace)
-        return semaphores.in_words_of_permits(finding, trace) if semaphores.has_permits(trace) else finding
+        if semaphores.has_permits(trace):
+            return semaphores.in_words_of_permits(finding, trace)
+        return _with_lone_releases(finding, trace)
     if check.name == single_leader.CHECK and compound_terms.has_compound_terms(trace):
         return compound_terms.check(trace)
     return _in_real_time(trace, run) if check.name == single_leader.CHECK else run(trace)
@@ -108,7 +118,64 @@ def _noting_repetitions(finding: TraceFinding, trace: Trace) -> TraceFinding:
     event = trace.events[int(repeated[0])]
     text = f"The lock is reentrant or renewed, since {event.node} acquires it while holding it ({event.place})."
     finding = assuming(finding, Assumption(AssumptionKind.READING, text))
-    return replace(finding, counts={**finding.counts, REPEATED_ACQUIRES: len(repeated)})
+    counts = {**finding.counts, REPEATED_ACQUIRES: len(repeated)}
+    if nested := int(packed(trace.events).with_other_fields([_NESTED]).sum()):
+        counts[NESTED_HOLDS] = nested
+    return replace(finding, counts=counts)
+
+
+def _with_lone_releases(finding: TraceFinding, trace: Trace) -> TraceFinding:
+    """Doubt an acceptance if a node releases a lock that another one holds. It may have gone ahead after a timeout."""
+    events = packed(trace.events)
+    is_lone = events.with_other_fields([_LONE])
+    if finding.outcome is not TraceOutcome.ACCEPTED or not is_lone.any():
+        return finding
+    if (found := _release_during_other_hold(trace, is_lone)) is None:
+        place = events[int(is_lone.argmax())].place
+        text = f"A release without an acquire, such as {place}, ends no hold that overlaps another."
+        return assuming(finding, Assumption(AssumptionKind.READING, text))
+    release, acquire = found
+    seen = (
+        f"No acquire was read for the release by {release.node} ({release.place}), "
+        f"and {acquire.node} holds the lock then ({acquire.place})."
+    )
+    remedy = "If it took the lock in other words, give them the meaning `acquire` with --word."
+    doubt = named_doubt(
+        DoubtName.UNREAD_HOLDER, FindingKind.RELEASED_BUT_NOT_HELD, Cause.INCOMPLETE, seen, remedy, release.place
+    )
+    return with_doubts(finding, doubt)
+
+
+def _release_during_other_hold(trace: Trace, is_lone: Marks) -> tuple[Event, Event] | None:
+    """Return the first release without a hold that falls into a hold of another node, and the acquire of that."""
+    events = packed(trace.events)
+    nodes, locks, holds, actions, others = map(events.column, ("node", "lock", "holds", "action", "other"))
+    steps = np.flatnonzero(is_lone | events.marks("holds"))
+    if is_lone.sum() == holds.count(False) > 1:  # Each release is logged twice, as `releasing` and `released`.
+        surplus = Counter(nodes[at] for at in np.flatnonzero(is_lone))
+        if surplus == Counter(nodes[at] for at in steps if holds[at] is False):
+            return None
+    if events.marks("time")[steps].all() and not is_declared_total(trace):
+        # At equal times, a release is taken to precede an acquire.
+        is_acquire = [bool(holds[at]) for at in steps]
+        steps = steps[np.lexsort((is_acquire, events.numbers("time")[steps]))]
+    acquires: dict[str, int] = {}  # of the present hold of each lock
+    ended: dict[str, int] = {}  # the latest release of each node
+    row = columns_of(trace).row
+    for at in steps.tolist():
+        if holds[at]:
+            if nodes[at] not in ended or row[ended[nodes[at]]] < row[at]:  # A hold may end at the time it begins.
+                acquires[locks[at]] = at
+        elif is_lone[at]:
+            acquire = acquires.get(others[at][_LONE])
+            if acquire is not None and nodes[acquire] != nodes[at]:
+                return events[at], events[acquire]
+        else:
+            ended[nodes[at]] = at
+            for lock in list(acquires) if actions[at] == CRASH else [locks[at]]:
+                if lock in acquires and nodes[acquires[lock]] == nodes[at]:
+                    del acquires[lock]
+    return None
 
 
 def _for_each_reader(trace: Trace, check: Check) -> TraceFinding:
@@ -239,9 +306,12 @@ def _alternating_holds(trace: Trace, logged: list[bool | None]) -> dict[str, lis
                 own.remove(lock)
             else:
                 names[release[use]] = holds[release[use]] = None
+                others[at] = {**others[at], _NESTED: True}
             names[at], holds[at] = lock, False
             release[use] = at
             depth[use] -= 1
+        elif not (logged[at] or is_state or actions[at] == CRASH):
+            others[at] = {**others[at], _LONE: lock}
         if actions[at] == CRASH and not logged[at]:  # `lock_uses` releases the other locks of its node.
             depth.update({(nodes[at], name): 0 for name in (lock, *own)})
             own.clear()

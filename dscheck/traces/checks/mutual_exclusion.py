@@ -14,7 +14,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dscheck.base.wording import counted
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, TimeRemedy
+from dscheck.traces.account import Cause, Doubt, Subject, TimeRemedy
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
@@ -24,6 +24,8 @@ from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
 from dscheck.traces.checks.windows.gaps import is_service_log
 from dscheck.traces.checks.windows.holds import before_releases, with_cut_holds
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import Numbers, distinct_numbers, first_occurrences, np
 from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.header_fields import header_value
@@ -202,11 +204,13 @@ def _by_order(trace: Trace, indices: Numbers, lease: int | None) -> TraceFinding
         sections += checked
     result = worst_of([("", of_plain), *((_subject(name), result) for name, result in results.items())])
     assumptions = [*section_assumptions(sections), *message_assumptions(trace)]
+    doubts = []
     if lease is not None:
         problem = (
             f"The lease of {lease} {trace.header.unit} is not checked, because no acquire or release has a timestamp."
         )
-        assumptions.append(Assumption(AssumptionKind.SCOPE, problem))
+        remedy = "Log the time of each acquire and release, or omit the lease."
+        doubts.append(named_doubt(DoubtName.UNTIMED_LEASE, FindingKind.MISSING_FIELD, Cause.VACUOUS, problem, remedy))
         if result.outcome is TraceOutcome.REJECTED:
             result = undecided(
                 result.kind,
@@ -228,7 +232,7 @@ def _by_order(trace: Trace, indices: Numbers, lease: int | None) -> TraceFinding
         "by_timestamps": any(one.by_timestamps for one in (of_plain, *results.values())),
     }
     tested = f"{counted(len(sections) + len(plain.end), 'hold')} of {counted(locks, 'lock')}"
-    return result.finding(CHECK, tested, *assumptions, counts=counts, data=data)
+    return with_doubts(result.finding(CHECK, tested, *assumptions, counts=counts, data=data), *doubts)
 
 
 def _exclusion_of(trace: Trace, sections: list[Section]) -> tuple[list[Section], Exclusion]:

@@ -13,6 +13,7 @@ from dscheck.traces.checks import CONFORMANCE, mutual_exclusion, single_leader
 from dscheck.traces.checks.replayed_times import unless_check_is_replayed
 from dscheck.traces.checks.stated import CUT_ENTRY, with_longer_entries
 from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact, Trace
@@ -153,9 +154,9 @@ def coarser_units(finding: TraceFinding, case: Case) -> Iterator[Alternative[Tra
         return
     flag = used[0].replace("_", "-")
     problem = f"The times have no unit. As nanoseconds, the whole trace lasts {span:,} ns, far less than --{flag}."
-    evidence = Doubt(Cause.AMBIGUOUS, problem, "Pass --time-unit with s, ms, us or ns.")
+    evidence = Doubt(Cause.AMBIGUOUS, problem, "State the unit, as in --time-unit s, --time-unit ms or --time-unit ns.")
     if finding.outcome is TraceOutcome.ACCEPTED:
-        yield Alternative(evidence, only_warns="a short test in nanoseconds looks the same")
+        yield Alternative(evidence, name=DoubtName.TIME_UNIT)
     elif not {"lease", "delay_min"}.isdisjoint(used):
         yield Alternative(evidence)
 

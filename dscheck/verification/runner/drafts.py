@@ -17,6 +17,7 @@ from dscheck.base.wording import counted
 from dscheck.language.rules.templates import template_of
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.doubts import concluded
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import LineCounts, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
@@ -129,8 +130,10 @@ def _obstacle_to_verdict(sources: Sequence[str | Trace], drafted: VerifyOptions,
         raise KeyboardInterrupt
     if report.errors:
         return _Obstacle(f"{report.errors[0].message}.")
-    undecided = [one for result in report.traces for one in result.findings if _is_unknown(one)]
-    if report.outcome in VERDICTS or any(one.cause is Cause.UNFINISHED for one in undecided):
+    findings = (one for result in report.traces for one in result.findings)
+    undecided = list(filter(_is_unknown, (concluded(one, drafted.assumed, strict=drafted.strict) for one in findings)))
+    has_verdict = report.outcome is TraceOutcome.REJECTED or (report.outcome in VERDICTS and not undecided)
+    if has_verdict or any(one.cause is Cause.UNFINISHED for one in undecided):
         return None
     if not undecided:
         return _Obstacle("no check applies.")

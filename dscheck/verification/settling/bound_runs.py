@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
@@ -34,7 +35,7 @@ _BY_LINES = Assumption(AssumptionKind.ORDER, "The lines are in real-time order."
 _CONCATENATED = Doubt(
     Cause.ORDER,
     "Each node has one turn and no time is logged, so the logs of the nodes may have been concatenated.",
-    "If the lines are in real-time order, pass --order total.",
+    "If the lines are in real-time order, pass --order total. Otherwise log the time of each event.",
 )
 
 
@@ -175,8 +176,7 @@ class BoundRun:
     def _concatenated_logs(self, finding: TraceFinding) -> Alternatives:
         is_stated = self._binding.options.reading.order is not None
         if self._binding.recognition.has_one_turn_each and finding.check != CLOCKS and not is_stated:
-            reason = "the smallest test of a lock or an election looks like this"
-            yield Alternative(_CONCATENATED, _BY_NODE, must_decide=True, only_warns=reason)
+            yield Alternative(_CONCATENATED, _BY_NODE, must_decide=True, name=DoubtName.LINE_ORDER)
 
     def _options_under(self, suggestion: Suggestion, finding: TraceFinding) -> VerifyOptions:
         """Return the options that the readers and the checks get if the user follows a suggestion."""

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING
 
 from dscheck.traces.account import Cause
 from dscheck.traces.causality.late_sends import with_timely_sends
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
@@ -34,9 +35,6 @@ if TYPE_CHECKING:
     from dscheck.verification.binding.declared.views import DeclaredRun
     from dscheck.verification.settling.bound_runs import BoundRun
     from dscheck.verification.settling.other_nodes import OtherNodes
-
-# Without a rule file's `as`, a conflict between files or streams is only a warning, for this reason:
-_MAY_BE_OBSERVERS = "two observers may both log `host=db1 role=leader`"
 
 
 class NodeGuess:
@@ -71,7 +69,7 @@ class NodeGuess:
             # More nodes cannot remove a violation, but fewer can.
             if finding.outcome is TraceOutcome.ACCEPTED or nodes.joins_nodes:
                 recheck = partial(self._recheck_rule, nodes)
-                yield Alternative(nodes.doubt, recheck, must_decide=True, only_warns=nodes.only_warns)
+                yield Alternative(nodes.doubt, recheck, must_decide=True, name=nodes.name)
 
     def _for_lock_or_leader(self, finding: TraceFinding) -> Iterator[Alternative[Recheck]]:
         """Repeat an accepted check with a node for each file or stream, and then with one for each live process.
@@ -81,8 +79,9 @@ class NodeGuess:
         if finding.outcome is not TraceOutcome.ACCEPTED:
             return
         for nodes in self._nodes_by_logs:
-            reason = nodes.only_warns if self._is_declared else _MAY_BE_OBSERVERS
-            yield Alternative(nodes.doubt, partial(self._recheck_built_in, nodes), only_warns=reason)
+            # Without a rule file's `as`, two observers may both log `host=db1 role=leader`.
+            name = nodes.name if self._is_declared else DoubtName.SHARED_NODE
+            yield Alternative(nodes.doubt, partial(self._recheck_built_in, nodes), name=name)
         for nodes in self._nodes_by_processes:
             yield Alternative(nodes.doubt, partial(self._recheck_built_in, nodes))
 

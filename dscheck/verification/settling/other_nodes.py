@@ -9,8 +9,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.wording import listed
+from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import NOTHING, Place, Trace
@@ -38,14 +40,14 @@ class OtherNodes(NamedTuple):
 
     Attributes:
         joins_nodes: some events of different nodes get the same one, so a violation may also disappear.
-        only_warns: why the evidence is too weak to withhold an acceptance, if it is.
+        name: the doubt that an acceptance gets, if the evidence is too weak to withhold a rejection.
         last_lines: for the nodes that are processes, the line after which each has ended.
     """
 
     names: list[str]
     doubt: Doubt
     joins_nodes: bool = False
-    only_warns: str = ""
+    name: DoubtName | None = None
     last_lines: Mapping[str, "Line"] = NOTHING
 
 
@@ -62,7 +64,7 @@ def by_logs(trace: Trace, *, is_declared: bool) -> Iterator[OtherNodes]:
     if "export" in trace.format:
         streams = [one.logged.get(STREAM) for one in origins_of(trace)] if is_declared else None
         yield from _by_streams(trace, streams or events.field_values(STREAM).tolist())
-    yield from _by_files(trace, event_names)
+    yield from _by_files(trace, event_names, is_declared=is_declared)
     yield from _by_pieces(trace, event_names)
 
 
@@ -122,7 +124,9 @@ def _by_streams(trace: Trace, streams: Sequence[Stream | None]) -> Iterator[Othe
     yield OtherNodes(names, Doubt(Cause.SETUP, problem, remedy))
 
 
-def _by_files(trace: Trace, event_names: Callable[[], Sequence[str | None]]) -> Iterator[OtherNodes]:
+def _by_files(
+    trace: Trace, event_names: Callable[[], Sequence[str | None]], *, is_declared: bool
+) -> Iterator[OtherNodes]:
     """Make each log a node, if a field gave the nodes and two logs are replicas. A crawler's `host` is a site."""
     keys = {node: key for node, key in trace.edges.guessed_nodes.items() if key not in (FILE, CONTAINER, HOST)}
     if not keys or len(trace.files) < 2:
@@ -138,6 +142,9 @@ def _by_files(trace: Trace, event_names: Callable[[], Sequence[str | None]]) -> 
     names = np.where(is_guessed, logs.astype(object)[log_codes], np.array(events.column("node"), object))
     problem = f"The node is taken from {source_name(keys[node])}, but several files have the same events of `{node}`."
     remedy = f"{node_rule(keys[node])}\nIf each file is a node, write `node = {FILE}` there."
+    if not is_declared:
+        as_read = shell_command(["--field", f"node={keys[node]}"])
+        remedy += f" Without a mapping or a rule file, {as_read} and --field node={FILE} say the same."
     yield OtherNodes(names.tolist(), Doubt(Cause.SETUP, problem, remedy), joins_nodes=True)
 
 
@@ -154,7 +161,7 @@ def _by_pieces(trace: Trace, event_names: Callable[[], Sequence[str | None]]) ->
         return
     is_start = -np.diff(times) > np.ptp(times) // 2  # Threads and NTP make smaller steps.
     may_be_start = _ends_short_log(times, SECOND / NANOSECONDS[trace.header.unit]) & ~is_start
-    for marks, only_warns in ((is_start, ""), (may_be_start, "a clock that is set after the start looks the same")):
+    for marks, name in ((is_start, None), (may_be_start, DoubtName.SHARED_NODE)):
         if not marks.any():
             continue
         pieces = np.searchsorted(timed[1:][is_start | marks], np.arange(len(events)), side="right")
@@ -166,7 +173,7 @@ def _by_pieces(trace: Trace, event_names: Callable[[], Sequence[str | None]]) ->
         evidence = f"the time starts again at {place}, as if logs were concatenated"
         problem = f"All lines are taken for one node, but {evidence}."
         remedy = f"Pass the files themselves. If it is one node, pass --mapping with a file that has `node = {FILE}`."
-        yield OtherNodes(names, Doubt(Cause.SETUP, problem, remedy, place), only_warns=only_warns)
+        yield OtherNodes(names, Doubt(Cause.SETUP, problem, remedy, place), name=name)
 
 
 def _ends_short_log(times: Numbers, second: float) -> Marks:

@@ -12,6 +12,7 @@ from math import prod
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.checks.evidence import INPUT, MESSAGE_CHECKS
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -91,7 +92,7 @@ def revised_results(
         alone = {run.position: revised[run.position] for log in group for run in log}
         together = _why_too_costly(alone.values(), outlines) or verify_together(group)
         reason = f"{_names(group, results)} were written at the same time, and may be one run on several hosts."
-        revised.update((at, _warned(result, together, reason)) for at, result in alone.items())
+        revised.update((at, _with_doubt_of_run(result, together, reason)) for at, result in alone.items())
     return list(revised.values())
 
 
@@ -193,11 +194,12 @@ def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *
     return finding if settled is alone else settled
 
 
-def _warned(result: TraceResult, together: TraceResult | str, reason: str) -> TraceResult:
-    """Warn of each acceptance of locks or leaders unless it stands in the joined run."""
+def _with_doubt_of_run(result: TraceResult, together: TraceResult | str, reason: str) -> TraceResult:
+    """Doubt each acceptance of locks or leaders unless it stands in the joined run."""
     reading = None if isinstance(together, str) else together
-    exemption = "the runs of parallel tests also overlap, and reuse their names"
-    joined = Alternative(Doubt(Cause.GROUPING, reason, _REMEDY), reading, must_decide=True, only_warns=exemption)
+    joined = Alternative(
+        Doubt(Cause.GROUPING, reason, _REMEDY), reading, must_decide=True, name=DoubtName.SEPARATE_RUNS
+    )
     guess = Guess(GuessTopic.RUN, FindingKind.MAY_BE_ONE_RUN, lambda one: [joined] if one.check in EXCLUSION else [])
     findings = (settle(one, [guess], partial(counterpart, one)).finding for one in result.findings)
     return replace(result, findings=tuple(findings))
@@ -207,7 +209,8 @@ def _describe(together: TraceResult | str) -> str:
     if isinstance(together, str):
         return f"cannot be checked: {together}."
     if together.outcome is TraceOutcome.ACCEPTED:
-        return "are accepted."
+        doubt = next((doubt for finding in together.findings for doubt in finding.doubts), None)
+        return "are accepted." if doubt is None else f"show no violation, but raise a doubt: {doubt.reason}"
     cause = next((finding for finding in together.findings if finding.outcome is together.outcome), None)
     detail = "" if cause is None else ": " + cause.reason.partition("\n")[0].removesuffix(".")
     return f"are {together.outcome}{detail}."

@@ -152,7 +152,7 @@ def test_overlap_by_fields_says_how_to_log_a_kill(tmp_path):
     assert "action=crash" in str(report)
 
 
-def test_host_that_leads_in_two_files_warns(tmp_path):
+def test_host_that_leads_in_two_files_is_unknown(tmp_path):
     first = "n1.log: @1 INFO host=db1 role=leader term=1, @8 INFO host=db2 role=follower term=2"
     second = "n2.log: @2 INFO host=db1 role=leader term=1, @7 INFO host=db2 role=leader term=2"
-    assert outcome_of(verified_files(tmp_path, f"{first} | {second}", merge=True)) == "warned"
+    assert outcome_of(verified_files(tmp_path, f"{first} | {second}", merge=True)) == "unknown"

@@ -48,7 +48,8 @@ LOCKS = {
         "a:lock_acquired status=ok; b:lock_acquired status=nope; a:lock_released; b:lock_acquired status=ok",
         "unknown -> accepted",
     ),
-    "a release in `finally`": (f"{HANDOVER}; c:lock_released", "accepted"),
+    "a release in `finally`": (f"{HANDOVER}; a:lock_released; c:lock_released", "accepted"),
+    "a release during the hold of another node": (f"{HANDOVER}; c:lock_released", "unknown"),
     "two readers": ("a:lock_acquired mode=shared; b:lock_acquired mode=shared; a:lock_released", "accepted"),
     "a reader and a writer": ("a:lock_acquired mode=shared; b:lock_acquired mode=write; a:lock_released", "rejected"),
     "a second reader and a writer": (
@@ -147,7 +148,7 @@ LOCKS = {
         "unknown -> accepted",
     ),
     "a job beside the name": ("a:acquire lock=L job=x; b:acquire lock=L job=y; a:release lock=L job=x", "rejected"),
-    "a theft": (f"{HANDOVER}; b:lock_stolen", "accepted with a warning"),
+    "a theft": (f"{HANDOVER}; b:lock_stolen", "unknown"),
 }
 NODES = {
     "threads": ("host=h thread=1 event=enter_cs; host=h thread=2 event=enter_cs; host=g thread=1 event=x", "rejected"),
@@ -286,7 +287,7 @@ CLOCKS = {
 }
 ORDER = {
     "grouped by node": ("a:enter_cs; a:exit_cs; a:enter_cs; a:exit_cs; b:enter_cs; b:exit_cs", "unknown -> accepted"),
-    "one turn each": ("a:enter_cs; a:exit_cs; b:enter_cs; b:exit_cs", "accepted with a warning"),
+    "one turn each": ("a:enter_cs; a:exit_cs; b:enter_cs; b:exit_cs", "unknown"),
     "one turn each, without an end": ("a:enter_cs; b:enter_cs; b:exit_cs", "rejected"),
     "times against lines": ("@1 a:enter_cs; @3 a:exit_cs; @2 b:enter_cs; @4 b:exit_cs", "rejected"),
     "ticks that tie": ("a:enter_cs t=1; b:enter_cs t=2; a:exit_cs t=2", "rejected"),
@@ -328,7 +329,7 @@ GUESSES = {
     ),
     "a leader that logs each member once": (
         "host=h role=follower term=2 member=g; host=g role=leader term=2 member=h; host=g role=leader term=2 member=i",
-        "accepted with a warning",
+        "unknown",
     ),
     "two replicas on a host that stand for election": (
         (
@@ -346,11 +347,11 @@ GUESSES = {
     ),
     "a leader with a pool of workers": (
         "host=h worker=1 role=follower term=2; " + "; ".join(f"host=g worker={n} role=leader term=2" for n in "121"),
-        "accepted with a warning",
+        "unknown",
     ),
     "a leader that logs its peers": (
         "host=g port=1 role=leader term=2; host=h port=1 role=follower term=2; host=g port=2 role=leader term=2",
-        "accepted with a warning",
+        "unknown",
     ),
     "a pool of threads that release each other's locks": (f"{POOL}; b:lock_acquired thread=1", "accepted"),
     "an overlap beside such a pool": (f"{POOL}; b:lock_acquired thread=1; a:lock_acquired thread=1", "rejected"),
@@ -415,7 +416,7 @@ GUESSES = {
     ),
     "an acquire without the name": (
         "a:lock_acquired lock=L; b:lock_acquired; a:lock_released lock=L; b:lock_acquired lock=L",
-        "accepted with a warning",
+        "unknown",
     ),
     "a dash for a lock": (
         "a:lock_acquired lock=L; a:lock_released lock=-; b:lock_acquired lock=L; b:lock_released lock=-; a:x",
@@ -431,7 +432,7 @@ GUESSES = {
         f"{HANDOVER}; b:lock_granted; a:lock_released; b:lock_acquired; b:lock_released",
         "accepted",
     ),
-    "the grants of a server": (f"s:lock_granted; {HANDOVER}; s:lock_released", "accepted with a warning"),
+    "the grants of a server": (f"s:lock_granted; {HANDOVER}; s:lock_released", "unknown"),
     "an unread date": (
         (
             "a:enter_cs logged=2026-03-01T10:00:01.5Z; a:exit_cs logged=2026-03-01T10:00:03.5Z; "
@@ -503,8 +504,8 @@ def test_what_contradicts_the_sample_counts_however_late_it_comes(late, outcome,
             ((2, 3), "thread={thread} run_id={name}", "accepted"),
             ((2, 3), "node={thread}", "accepted"),
             ((2, 3), "process={thread} host={name}", "unknown"),
-            ((2, 3), "process={thread}", "warned"),
-            ((2, 3), "user={thread}", "warned"),
+            ((2, 3), "process={thread}", "unknown"),
+            ((2, 3), "user={thread}", "unknown"),
             ((5, 6), "process={thread}", "accepted"),
             ((2, 3), "client={thread} lock={name}", "accepted"),
             ((2, 3), "rank={thread} run_id={name}", "accepted"),
@@ -525,8 +526,7 @@ def test_files_of_namesakes_are_one_run_only_if_their_times_overlap_on_two_hosts
     start, end = second or (0, 0)
     times = [f"{start}.1", f"{start}.2", f"{start}.3", f"{end}.1", f"{end}.2"]
     paths = [holds("g.log", ["0.1", "0.2", "1.1", "4.1", "4.2"]), holds("h.log", times)]
-    plain, strict = (verify(paths, parse_options([*paths, *flags])).outcome for flags in ([], ["--strict"]))
-    assert (plain if plain == strict else "warned") == outcome
+    assert verify(paths, parse_options(paths)).outcome == outcome
 
 
 @pytest.mark.parametrize(("start", "outcome"), [(1, "unknown"), (8, "accepted")])

@@ -64,7 +64,7 @@ TIMES = {
     "dates with the day first": (holds(TURNS, logged=[f"03/04/2026 10:00:0{n}" for n in "132456"]), "unknown"),
     "two loggers": (by_two_loggers("time", "123456"), "accepted"),
     "two loggers with an overlap": (by_two_loggers("time", "132456"), "rejected"),
-    "two loggers in unknown zones": (by_two_loggers("time", "132456", zone=""), "warned"),
+    "two loggers in unknown zones": (by_two_loggers("time", "132456", zone=""), "unknown"),
     "an unknown key of one logger": (by_two_loggers("logged", "123456"), "accepted"),
     "an overlap by that key": (by_two_loggers("logged", "132456"), "unknown"),
 }
@@ -112,7 +112,7 @@ MODES = {
         holds(OVERLAP, mode=["r"] * 4, lock_type=["LOCK_EX"] * 4),
         "rejected",
     ),
-    "only readers of a file": (holds(OVERLAP, mode=["r"] * 4), "warned"),
+    "only readers of a file": (holds(OVERLAP, mode=["r"] * 4), "unknown"),
     "only readers of a lock": (holds(OVERLAP, lock_mode=["read"] * 4), "accepted"),
 }
 CASES = TIMES | CLOCKS | LOCKS | MODES

@@ -5,6 +5,7 @@ import shlex
 
 import pytest
 
+import dscheck
 from tests.support.fixtures.sentence_logs import drafted, followed, verified
 
 
@@ -178,3 +179,12 @@ def test_draft_assumes_the_order_of_the_lines_only_if_nodes_alternate_and_it_dec
     lines = (f"2025/04/02 14:00:0{at} Peer {node} {verbs[sign]} critical section\n" for node, sign, at in steps.split())
     (tmp_path / "app.log").write_text("".join(lines), "utf-8")
     assert ("--order total" in drafted(verified(tmp_path / "app.log"))) is is_in_order
+
+
+@pytest.mark.parametrize(("turns", "has_verdict"), [("12", False), ("121", True)])
+def test_draft_with_a_doubt_is_said_to_give_no_verdict(tmp_path, turns, has_verdict):
+    lines = (f"Worker {node} {verb} the lock\n" for node in turns for verb in ("acquired", "released"))
+    (path := tmp_path / "run.log").write_text("".join(lines), "utf-8")
+    (error,) = dscheck.verify(path).errors
+    assert "--word" in error.command
+    assert ("gives no verdict" not in error.help and "--order total" not in error.command) is has_verdict

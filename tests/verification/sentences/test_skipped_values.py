@@ -51,15 +51,14 @@ CASES = {
     "crossing users": (holds("P{node} {verb} the lock for {value}", "2+x 2-x 1+x 1+y 1-x 1-y"), LOCK, 3, 1),
     "crossing threads that are one node": (holds(THREAD, CROSSED), f"{STRICT} --field node=node", 0),
     "threads in turn": (holds(THREAD, "2+a 2-a 1+a 1-a 1+b 1-b 2+b 2-b"), STRICT, 0),
-    "nested threads": (holds(THREAD, NESTED), LOCK, 0),
-    "nested threads, strictly": (holds("P{node} [thread-{value}] {verb} it", NESTED), STRICT, 3),
+    "nested threads": (holds("P{node} [thread-{value}] {verb} it", NESTED), LOCK, 3),
     "nested callers, strictly": (holds("P{node} {verb} it in {value}", NESTED), STRICT, 0),
-    "nested callers in brackets, strictly": (holds(BY, NESTED), STRICT, 0),
-    "nested threads without a label, strictly": (holds(THREAD, NESTED), STRICT, 3),
+    "nested names behind the verb": (holds(BY, NESTED), LOCK, 3),
+    "nested threads without a label": (holds(THREAD, NESTED), LOCK, 3),
     "nested threads with their own templates, strictly": (holds(THREAD, NESTED), f"{OF_EACH_THREAD} --strict", 3),
-    "nested threads before the level, strictly": (holds("{value} INFO P{node} {verb}", NESTED), STRICT, 3),
-    "nested threads after `by`, strictly": (holds("P{node} lock {verb} by {value}", NESTED), STRICT, 3),
-    "values that nest both ways, strictly": (holds(BY, f"{NESTED} 1+b 1+a 1-a 1-b"), STRICT, 3),
+    "nested threads before the level": (holds("{value} INFO P{node} {verb}", NESTED), LOCK, 3),
+    "nested threads after `by`": (holds("P{node} lock {verb} by {value}", NESTED), LOCK, 3),
+    "values that nest both ways": (holds(BY, f"{NESTED} 1+b 1+a 1-a 1-b"), LOCK, 3),
     "nested roles, strictly": (holds(THREAD, NESTED, LEADS), f"{TURNS} --strict", 3),
     "templates for each thread": (holds(THREAD, CROSSED), OF_EACH_THREAD, 3, 1),
     "templates for each thread, in turn": (holds(THREAD, "2+a 2-a 1+a 1-a 1+b 1-b"), f"{OF_EACH_THREAD} --strict", 0),
@@ -76,7 +75,7 @@ CASES = {
     "two forks of one node": (holds(FORK, "2+1 2-1 1+1 1+2 1-1 1-2"), LOCK, 0),
     "two nested forks": (holds(FORK, "2+1 2-1 1+1 1+2 1-2 1-1"), STRICT, 0),
     "crossing leaders": (holds(THREAD, CROSSED, LEADS), TURNS, 3, 1),
-    "a leader for each port": (holds("P{node} {verb} on port {value}", "2+1 2-1 1+1 1+2", LEADS), TURNS, 0),
+    "a leader for each port": (holds("P{node} {verb} on port {value}", "2+1 2-1 1+1 1+2", LEADS), TURNS, 3),
     "a leader for each port, strictly": (
         [*holds("P{node} {verb}", "2+ 2-", LEADS), "P1 is the boss on port 1", "P1 is the boss on port 2"],
         f"{TURNS} --strict",
@@ -148,7 +147,7 @@ CASES = {
         3,
     ),
     "a term that is none": ([*TERMS, "P3 is the boss of term 2"], f"{TURNS} --field term=null --strict", 0),
-    "a discarded term": ([*TERMS, "P3 is the boss of term 2"], TURNS.replace("boss", "boss of term {_}"), 0),
+    "a discarded term": ([*TERMS, "P3 is the boss of term 2"], TURNS.replace("boss", "boss of term {_}"), 3),
     "a skipped ballot": (["P1 is the boss, ballot (2, a)", "P1 retires", "P2 is the boss, ballot (2, a)"], TURNS, 3, 1),
     "ballots": (["P1 is the boss at 2:a", "P2 is the boss at 2:b"], BOSS.replace("boss", "boss at {term}"), 0),
     "one ballot": (["P1 is the boss at 2:a", "P2 is the boss at 2:a"], BOSS.replace("boss", "boss at {term}"), 1),
@@ -176,7 +175,7 @@ CASES = {
     "a cancelled job": ([OVERLAP[0], "P1 has cancelled a job", *OVERLAP[1:]], LOCK, 1),
     "an expiry without a node": (["P3 acquired it", "the lock is revoked", *IN_TURN], LOCK, 3, 0),
     "an expiry before the overlap": (["the lock is revoked", *OVERLAP], LOCK, 1),
-    "an unread takeover, strictly": ([*IN_TURN[:3], "P1 steals the lock", *IN_TURN[3:]], STRICT, 3),
+    "an unread takeover": ([*IN_TURN[:3], "P1 steals the lock", *IN_TURN[3:]], LOCK, 3),
     "a holder at work, strictly": ([*IN_TURN[:3], "P2 polishes the lock", *IN_TURN[3:]], STRICT, 0),
     "an announcement, strictly": ([*IN_TURN[:3], "P1 eyes the lock", *IN_TURN[3:]], STRICT, 0),
     "a denied acquire": ([IN_TURN[0], "P2 has not acquired it", *IN_TURN[1:]], LOCK, 3, 0),
@@ -246,10 +245,10 @@ def test_the_draft_does_not_take_a_user_for_a_lock(tmp_path, steps, code):
     assert followed(report).exit_code() == code
 
 
-def test_a_search_for_crossing_holds_that_hits_its_limit_warns(tmp_path, monkeypatch):
+def test_a_search_for_crossing_holds_that_hits_its_limit_is_unknown(tmp_path, monkeypatch):
     monkeypatch.setattr(skipped, "_MAX_CONTESTED", 8)
     log = written(tmp_path, holds(THREAD, "2+a 2-a " + "1+a 1+a 1-a 1-a " * 2 + CROSSED))
-    assert [verified(log, options).exit_code() for options in (LOCK, STRICT)] == [0, 3]
+    assert [verified(log, options).exit_code() for options in (LOCK, f"{LOCK} --field node=node")] == [3, 0]
 
 
 def test_crossing_holds_of_two_locks_do_not_use_up_the_search(tmp_path, monkeypatch):
@@ -298,11 +297,10 @@ KEYED = {
     "crossing requests": (records(CROSSED, "request"), "", 3),
     "nested requests": (records(NESTED, "request"), "--strict", 0),
     "crossing leaders": (records(CROSSED, "port", ROLES, "host"), "", 3),
-    "nested leaders": (records(NESTED, "cell", ROLES), "", 0),
-    "nested leaders, strictly": (records(NESTED, "cell", ROLES), "--strict", 3),
+    "nested leaders": (records(NESTED, "cell", ROLES), "", 3),
     "a resignation from another partition": (records("1+a 1+b 1-b 2+a 1-a 2-a", "tp", ROLES), "", 3),
     "a partition that is never given up": (records("1+a 1+b 1-b 2+a", "tp", ROLES), "", 3),
-    "a partition that is given up": (records("1+a 1+b 1-b 2+b 1-a 2-b", "tp", ROLES), "", 0),
+    "a partition that is given up": (records("1+a 1+b 1-b 2+b 1-a 2-b", "tp", ROLES), "--field group=tp", 0),
     "partitions that are no groups": (records("1+a 1+b 1-b 2+a", "tp", ROLES), "--field group='\"all\"'", 0),
     "leaders in turn": (records("2+a 2-a 1+a 1-a 1+b 1-b", "port", ROLES, "host"), "--strict", 0),
     "unread modes": (records("1+LOCK_SH 2+LOCK_SH 1-LOCK_SH 2-LOCK_SH", "flock"), "--field lock=null", 3),
@@ -329,12 +327,12 @@ def test_keys(tmp_path, name):
     assert verified(written(tmp_path, lines, "run.jsonl"), f"{options} --order total").exit_code() == code
 
 
-def test_a_search_for_crossing_keys_that_hits_its_limit_warns(tmp_path, monkeypatch):
+def test_a_search_for_crossing_keys_that_hits_its_limit_is_unknown(tmp_path, monkeypatch):
     monkeypatch.setattr(crossing_keys, "_MAX_EVENTS", 8)
     reentered = "1+a 1+a 1-a 1-a 1+b 1+b 1-b 1-b"
     log = written(tmp_path, records(f"{reentered} {CROSSED} {reentered}", "request"), "run.jsonl")
-    options = ("", "--strict", "--strict --field node=node")
-    assert [verified(log, f"{one} --order total").exit_code() for one in options] == [0, 3, 0]
+    options = ("", "--field node=node")
+    assert [verified(log, f"{one} --order total").exit_code() for one in options] == [3, 0]
 
 
 def test_the_read_line_names_the_keys_that_vary(tmp_path):

@@ -139,7 +139,11 @@ CASES = {
     "an expiry": (["P1 enters a", "a lapses", "P2 enters a", "P2 leaves a", "P1 enters a"], EXPIRY, 0),
     "an expiry that comes too late": (["P1 enters a", "P2 enters a", "a lapses", "P2 leaves a"], EXPIRY, 1),
     "an expiry of another lock": (["P1 enters a", "P2 enters b", "b lapses", "P2 enters a", "P1 leaves a"], EXPIRY, 1),
-    "an expiry without a holder": (["P1 enters a", "P1 leaves a", "a lapses", "P2 enters a"], EXPIRY, 0),
+    "an expiry without a holder": (
+        ["P1 enters a", "P1 leaves a", "a lapses", "P2 enters a"],
+        f"{EXPIRY} --order total",
+        0,
+    ),
     "an expiry of one of two locks": (
         ["P1 enters a", "P2 enters b", "it lapses", "P2 enters a", "P2 leaves a"],
         EXPIRY.replace("{lock} lapses", "it lapses"),
@@ -237,11 +241,11 @@ def test_the_file_names_the_node_and_a_quiet_file_is_one(tmp_path):
     assert verified(tmp_path, "--word 'goes in {_}=acquire' --word 'comes out=release'").exit_code() == 1
 
 
-def test_threads_that_only_a_file_names_get_a_warning(tmp_path):
+def test_threads_that_only_a_file_names_are_a_doubt(tmp_path):
     written(tmp_path, ["10:00:01 t1 goes in", "10:00:02 t2 goes in", "10:00:03 t1 comes out"], "a.log")
     written(tmp_path, ["10:00:05 t3 goes in", "10:00:06 t3 comes out"], "b.log")
-    (finding,) = verified(tmp_path, "--word 'goes in=acquire' --word 'comes out=release'").traces[0].answered
-    assert [warning.kind for warning in finding.warnings] == ["acquired twice"]
+    findings = verified(tmp_path, "--word 'goes in=acquire' --word 'comes out=release'").traces[0].findings
+    assert [doubt.name for finding in findings for doubt in finding.doubts] == ["shared-node"]
 
 
 def test_a_critical_section_is_quoted_whole(tmp_path):
@@ -376,7 +380,7 @@ def test_last_template_may_be_for_whatever_remains(tmp_path):
 HANDED_BACK = {
     "before any holder": ("- 1 - 2 - 1 -", "accepted"),
     "before an overlap": ("- 1 2 - - 1 -", "rejected"),
-    "without an acquire that was read": ("1 - - 2 - 1 -", "unknown"),
+    "without an acquire that was read": ("1 - - 2 - 1 -", "accepted"),
 }
 
 

@@ -2,7 +2,7 @@
 
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
@@ -294,12 +294,11 @@ def add_bystanders(logs: Sequence[MatchedLog], words: Sequence[Word], sample: Sa
     files = tuple(log.file for log in logs)
     holders = holders_in(logs, Meaning.ACQUIRE) | holders_in(logs, Meaning.LEADER)
     seen = set(nodes_in(logs) if len(holders) == 1 else ())
-    contexts = {found[1] for word in words if (found := _BEFORE_NODE.search(word.text)) and "{" not in found[1]}
+    contexts = texts_before_nodes(words)
     by_name = {log.file: log for log in logs}
     for file, sentence, _, _ in sample.sentences if len(holders) == 1 else ():
         log = by_name[file]
-        named = (_node_after(context, sentence.texts[0], holders) for context in sorted(contexts))
-        node = next(filter(None, named), None) if contexts else sentence.fields.get(CONTAINER)
+        node = node_named_in(sentence.texts[0], contexts, holders) if contexts else sentence.fields.get(CONTAINER)
         if node and node not in seen and all(line.number != sentence.line for line in log.lines):
             seen.add(node)
             log.lines.append(Line(sentence.line, None, {EVENT: NAMES[Meaning.LOCAL], "node": node}))
@@ -315,6 +314,16 @@ def holders_in(logs: Iterable[MatchedLog], meaning: Meaning) -> set[str]:
     """Return the nodes that acquire a lock, or that lead."""
     records = (line.record for log in logs for line in log.lines if line.word and line.word.meaning is meaning)
     return {str(record.get("leader") or record.get("node") or _own_node(record)) for record in records}
+
+
+def texts_before_nodes(words: Sequence[Word]) -> list[str]:
+    """Return what precedes `{node}` in the templates, as `worker ` does in `worker {node} enters`."""
+    return sorted({found[1] for word in words if (found := _BEFORE_NODE.search(word.text)) and "{" not in found[1]})
+
+
+def node_named_in(text: str, contexts: Sequence[str], nodes: Collection[str]) -> str | None:
+    """Return a name like those of some nodes that follows one of the `texts_before_nodes` in an unmatched line."""
+    return next(filter(None, (_node_after(context, text, nodes) for context in contexts)), None)
 
 
 def _node_after(context: str, text: str, nodes: Iterable[str]) -> str | None:

@@ -22,6 +22,7 @@ def checked(problem: str, reading: Suggestion, otherwise: str, **details: Any) -
 
 
 def remedy_of(statement: Suggestion) -> str:
-    """Return the sentence that says when to pass the fields of a statement."""
+    """Return the sentence that says when to pass the fields and the words of a statement."""
     options = [word for field, source in statement.fields.items() for word in ("--field", f"{field}={source}")]
+    options += (word for text, meaning in statement.words.items() for word in ("--word", f"{text}={meaning}"))
     return f"If {statement.assumes}, pass {shell_command(options)}."

@@ -14,7 +14,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.checks.loose_traces import REPEATED_ACQUIRES
+from dscheck.traces.checks.loose_traces import NESTED_HOLDS, REPEATED_ACQUIRES
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import column_of, nodes_in
@@ -120,9 +121,29 @@ def alternatives(
             is_of_host = normalized(node) in SHARED_KEYS and _name_of(column) in _OF_PROCESSES - _OF_PEERS
             has_repeats = len(column.names_at(column.values)) < len(column.values)
             is_likely = (is_of_host and not has_repeats) or resumes_a_term(trace)
-        reason = "" if is_likely else "a leader that repeats its role may log a peer or a worker of its pool"
         problem = f"Records that differ in `{key}` are taken for those of one node."
-        yield checked(problem, finer, remedy, must_decide=is_rejected, is_stricter=True, only_warns=reason)
+        if is_likely:
+            yield checked(problem, finer, remedy, must_decide=is_rejected, is_stricter=True)
+        else:  # A leader that repeats its role may log a peer, or a worker of its pool.
+            both = f"{remedy_of(finer)} {remedy}" if has_fields else remedy
+            yield checked(problem, finer, both, name=DoubtName.SHARED_NODE)
+    if is_plain and finding.counts.get(NESTED_HOLDS) and not keys and _has_only_files(binding):
+        yield nested_in_one_log("the file's name", FILE)
+
+
+def _has_only_files(binding: Binding) -> bool:
+    """Return whether the nodes are files, and no key shows which thread has written a record."""
+    recognition = binding.recognition
+    has_threads = any(_name_of(column) in _OF_THREADS for column in recognition.survey.logged)
+    return [column.source for column in recognition.nodes.columns] == [FILE] and not has_threads
+
+
+def nested_in_one_log(origin: str, key: str) -> Alternative[Suggestion]:
+    """Return the alternative in which two holds of a node are of two threads, since only its log names that node."""
+    problem = f"The nodes come from {origin}, and one acquires a lock that it holds."
+    reentrant = remedy_of(Suggestion("the lock is reentrant or renewed", fields={"node": key}))
+    remedy = f"If those are two threads, log their names, and make them the nodes. {reentrant}"
+    return Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy), name=DoubtName.SHARED_NODE)
 
 
 def _as_group(
@@ -145,7 +166,7 @@ def _unsearched(node: str, key: str, place: Place) -> Alternative[Suggestion]:
         Suggestion("not", fields={"node": node}),
     )
     evidence = Doubt(Cause.AMBIGUOUS, problem, " ".join(map(remedy_of, answers)), place)
-    return Alternative(evidence, only_warns="the first and the last holds have no such overlap")
+    return Alternative(evidence, name=DoubtName.SHARED_NODE)
 
 
 def _overlapping_keys(

@@ -10,6 +10,7 @@ from functools import partial
 from typing import NamedTuple
 
 from dscheck.base.wording import listed
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.stated_meanings import APPLY, DECIDE, FENCED, STATED_CHECKS
 from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -38,6 +39,7 @@ from dscheck.verification.binding.plain.unread_scopes import refused_write, unre
 _BEGINS = {LOCKS: Meaning.ACQUIRE, LEADERS: Meaning.LEADER}
 _ENDS = {LOCKS: Meaning.RELEASE, LEADERS: Meaning.FOLLOWER}
 _WAITS = word_set("contended blocked waiting wait queued retry")
+_MAX_NAMES = 4  # Each takes another verification.
 _NOUNS = {LOCKS: "hold", LEADERS: "leadership"}
 
 
@@ -189,11 +191,33 @@ def _unread_beginning(topic: Topic, binding: Binding, _: TraceFinding) -> Altern
             problem = f"The sentence {shortened(name)} was not read, although it may begin a {_NOUNS[topic.check]}."
             suggestion = Suggestion("that sentence begins none", words={name: Meaning.IGNORE})
             yield unchecked(problem, suggestion, "If it does, declare it in a rule file: see `dscheck verify -h`.")
-    names = (name for name in recognition.unread_names if recognition.survey.name_of(name) is None)
-    if name := next((name for name in names if unread_names.may_begin(name, topic.check)), ""):
-        problem = f"The event {shortened(name)} was not read, although it may begin a {_NOUNS[topic.check]}."
-        remedy = f"Give it the meaning `{begins}` or `ignore` with --word."
-        yield unchecked(problem, None, remedy)._replace(only_warns="most such names are routine, as `lock_stats` is")
+    unknown = (name for name in recognition.unread_names if recognition.survey.name_of(name) is None)
+    for name in [name for name in unknown if unread_names.may_begin(name, topic.check)][:_MAX_NAMES]:
+        if unread_names.is_takeover(name) or not _is_routine(name, topic, recognition):
+            problem = f"The event {shortened(name)} was not read, although it may begin a {_NOUNS[topic.check]}."
+            reading = Suggestion("it does", words={name: begins})
+            remedy = f"{remedy_of(reading)} {remedy_of(Suggestion('not', words={name: Meaning.IGNORE}))}"
+            yield checked(problem, reading, remedy, name=DoubtName.UNREAD_HOLDER)
+
+
+def _is_routine(name: str, topic: Topic, recognition: Recognition) -> bool:
+    """Return whether an unread event only occurs within the holds of its node, or announces them and ends none."""
+    own = {row for row, one in recognition.unread.items() if one == name}
+    if _ending_unbegun(recognition, topic, own):
+        return False
+    holders: set[str | None] = set()
+    waiting: set[str | None] = set()  # the nodes that have had the event since their last hold
+    for row in sorted(own.union(topic.rows)):
+        node = recognition.nodes.names.get(row)
+        if row in topic.beginnings:
+            if node in waiting:
+                return True
+            holders.add(node)
+        elif row not in own:
+            holders.discard(node)
+        elif node not in holders:
+            waiting.add(node)
+    return not waiting
 
 
 def _dropped_beginning(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
@@ -208,12 +232,12 @@ def _dropped_beginning(topic: Topic, binding: Binding, _: TraceFinding) -> Alter
         if not (nodes := _ending_unbegun(whole, own, [row for row, one in whole.unread.items() if one == name])):
             continue
         is_of_holder = not nodes.isdisjoint(map(whole.nodes.names.get, own.beginnings))
-        yield checked(
-            f"The event {shortened(name)} was not read, although its node then ends a {_NOUNS[topic.check]}.",
-            Suggestion(f"`{name}` begins a {_NOUNS[topic.check]}", words={name: begins}),
-            _IF_HARMLESS,
-            only_warns="" if is_of_holder else "a server logs the grants and releases of its clients in this way",
-        )
+        problem = f"The event {shortened(name)} was not read, although its node then ends a {_NOUNS[topic.check]}."
+        other = Suggestion(f"`{name}` begins a {_NOUNS[topic.check]}", words={name: begins})
+        if is_of_holder:
+            yield checked(problem, other, _IF_HARMLESS)
+        else:  # A server logs the grants and releases of its clients in this way.
+            yield checked(problem, other, remedy_of(other), name=DoubtName.UNREAD_HOLDER)
 
 
 def _ending_unbegun(recognition: Recognition, topic: Topic, rows: Collection[int]) -> set[str | None]:

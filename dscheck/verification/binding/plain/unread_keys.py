@@ -8,6 +8,7 @@ from typing import Any
 
 from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import THREAD, Place
@@ -193,8 +194,7 @@ def unclear_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
         if names and not names.names_at(unnamed).isdisjoint(names.names_at(topic.beginnings - unnamed)):
             problem = f"An acquire without `{column.source}` was taken for that of another lock."
             one = Suggestion("there is one lock", fields={"lock": '"lock"'})
-            reason = "the program may have a global lock beside the named ones"
-            yield checked(problem, one, "Log the name with every acquire.", only_warns=reason)
+            yield checked(problem, one, f"{remedy_of(one)} {remedy_of(as_logged)}", name=DoubtName.UNNAMED_LOCK)
         if "-" in column.placeholders:
             problem = f"A `{column.source}` of `-` was taken for a missing name."
             yield checked(problem, as_logged, "If it is one, log null instead.", must_decide=True)
@@ -224,7 +224,7 @@ def only_shared_holds(topic: Topic, binding: Binding, _: TraceFinding) -> Altern
             problem = f"`{column.source}` was taken for the mode of the lock, so that every hold is shared."
             exclusive = Suggestion("every hold is exclusive", fields={"mode": "null"})
             remedy = f"{remedy_of(exclusive)} Otherwise pass --field mode={column.source}."
-            yield checked(problem, exclusive, remedy, only_warns="a test may have only readers")
+            yield checked(problem, exclusive, remedy, name=DoubtName.ONLY_READERS)
 
 
 def _is_shared(columns: list[Column], rows: list[int], recognition: Recognition) -> bool:
@@ -401,7 +401,7 @@ def times_under_several_keys(topic: Topic, binding: Binding, finding: TraceFindi
     if (times := comparable_times(dict(sorted(dates.items())))) is None:
         problem = f"The times under {named} were not read, since they cannot be compared with each other."
         alternative = unchecked(problem, _IN_ORDER, f"{_IF_IN_ORDER} {remedy}")
-        yield alternative._replace(only_warns="they do not contradict the order of the lines either")
+        yield alternative._replace(name=DoubtName.LINE_ORDER)
         return
     falls = list(times.values()) != sorted(times.values())
     if falls and _rises_at_each_node(list(times.items()), recognition.nodes.names):
@@ -449,7 +449,7 @@ def ticks_against_dates(topic: Topic, binding: Binding, finding: TraceFinding) -
             as_time = Suggestion(f"`{key.source}` is the time", fields={"ts": key.source})
             as_read = Suggestion("it is a logical clock", fields={"ts": dates.source})
             remedy = f"{remedy_of(as_time)} {remedy_of(as_read)}"
-            yield checked(problem, as_time, remedy, only_warns="the Lamport timestamp of a request looks the same")
+            yield checked(problem, as_time, remedy, name=DoubtName.SIMULATED_TIME)
 
 
 def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:

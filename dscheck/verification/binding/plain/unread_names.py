@@ -6,6 +6,7 @@ warning, or choose the option to suggest. So these tables err on the side of dou
 
 from collections.abc import Iterable
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.logs.meaning.vocabulary import Meaning, name_of, words_in
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
 
@@ -33,6 +34,8 @@ _ENDINGS = _stems(
 _OWN_ENDINGS = _stems("fail timeout timed error exception suspect unreachable")
 _REFUSALS = _stems("deni deny reject refus busy block wait queue conten fail timeout timed error")
 _TAKEOVERS = _stems("steal stole takeover preempt force seiz usurp")
+_TAKES_OVER = lazy_pattern(r"(?i)(?<![a-z])(?:took|takes|taking|taken)[ _]over(?![ _]?(?!as\b)\w)")  # but no `job 7`
+_REPORTS = _stems("stats$ statistic metric summary config info$ init creat")
 _RESTARTS = _stems("crash kill restart reboot recover start boot init reset join")
 _SENDS = _stems("send sent broadcast multicast bcast forward reply request ack$ gossip publish emit propos buffer")
 _GUESSES = {
@@ -57,6 +60,8 @@ def is_harmless(name: str) -> bool:
 
 def is_of_topic(name: str, check: str) -> bool:
     """Return whether a name mentions locks, or leaders."""
+    if check == LEADERS and _TAKES_OVER.search(name):
+        return True
     return _has(name, _TOPICS[check])
 
 
@@ -67,7 +72,7 @@ def is_ending(name: str) -> bool:
 
 def is_takeover(name: str) -> bool:
     """Return whether a name says that something is taken by force."""
-    return _has(name, _TAKEOVERS)
+    return _has(name, _TAKEOVERS) or _TAKES_OVER.search(name) is not None
 
 
 def may_end(name: str, check: str, *, is_by_holder: bool) -> bool:
@@ -83,7 +88,8 @@ def may_begin(name: str, check: str) -> bool:
     """Return whether an event may begin a hold or a leadership, as `lock_stolen` may."""
     if not is_of_topic(name, check):
         return False
-    return _has(name, _TAKEOVERS) or not _has(name, (*_HARMLESS, *_ENDINGS, *_OWN_ENDINGS, "releas", "unlock"))
+    others = (*_HARMLESS, *_REPORTS, *_ENDINGS, *_OWN_ENDINGS, "releas", "unlock")
+    return _has(name, _TAKEOVERS) or not _has(name, others)
 
 
 def may_restart(name: str) -> bool:

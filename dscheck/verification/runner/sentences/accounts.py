@@ -5,11 +5,11 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any
 
 from dscheck.base.wording import listed
-from dscheck.traces.account import Assumption, AssumptionKind
-from dscheck.traces.checks.loose_traces import REPEATED_ACQUIRES
+from dscheck.traces.account import Assumption, AssumptionKind, Cause
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import LineCounts, Place
@@ -28,7 +28,6 @@ from dscheck.traces.logs.sentences.rewriting import (
     NAMES_IN_SECTION,
     REPORT,
     MatchedLog,
-    is_recognized,
 )
 from dscheck.traces.logs.sentences.words import Word
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
@@ -83,7 +82,7 @@ class _OfFile:
         self.holders = {meaning: holders_in([log], meaning) for meaning, _ in _BEGINNINGS.values()}
         self.bare_receive = next(_bare_receives(log), None)
         self.unnamed_release = log.unnamed_release
-        self.lone_release = log.surplus_release or next(_lone_releases(log), None)
+        self.surplus_release = log.surplus_release
 
 
 class Account:
@@ -177,14 +176,11 @@ class Account:
             finding = assuming(finding, Assumption(AssumptionKind.READING, text))
         if finding.outcome is not TraceOutcome.ACCEPTED:
             return finding
+        if finding.check == LOCKS and (release := next(filter(None, (one.surplus_release for one in files)), None)):
+            text = f"A release that finds no holder, such as {release}, ends no hold that overlaps another."
+            finding = assuming(finding, Assumption(AssumptionKind.READING, text))
         if finding.check in _BEGINNINGS:
-            meaning, verb = _BEGINNINGS[finding.check]
-            holders = {node for file in files for node in file.holders[meaning]}
-            if len(holders) == 1 and not any(one.kind == FindingKind.ONE_NODE for one in finding.warnings):
-                problem = f"By these templates only {holders.pop()} ever {verb}, so there can be no conflict."
-                return warned(finding, Omission(FindingKind.ONE_NODE, problem, "Check that they fit the other nodes."))
-        if finding.check == LOCKS:
-            return self._with_caveats_of_locks(finding, files)
+            return _with_only_holder(finding, files)
         if finding.check != CLOCKS:
             return finding
         if self._unnamed:
@@ -199,34 +195,22 @@ class Account:
             finding = warned(finding, Omission(FindingKind.UNREAD_CLOCK, problem, remedy, place=receive))
         return finding
 
-    def _with_caveats_of_locks(self, finding: TraceFinding, files: Sequence[_OfFile]) -> TraceFinding:
-        """Warn of the signs that the templates miss a hold, or keep rivals from meeting."""
-        if release := next(filter(None, (file.lone_release for file in files)), None):
-            problem = f"No template has read an acquire for the release at {release}, so that hold was not checked."
-            remedy = "If an acquire has other words, add a template for them."
-            finding = warned(finding, Omission(FindingKind.RELEASED_BUT_NOT_HELD, problem, remedy, place=release))
-        if self.origin and finding.counts.get(REPEATED_ACQUIRES):
-            problem = f"The nodes come from {self.origin}, and one acquires a lock that it holds."
-            remedy = "If those are two threads, capture them as `{node}`."
-            finding = warned(finding, Omission(FindingKind.ACQUIRED_TWICE, problem, remedy))
+
+def _with_only_holder(finding: TraceFinding, files: Sequence[_OfFile]) -> TraceFinding:
+    """Doubt an acceptance if the templates find one holder, since they may not fit the lines of its rivals.
+
+    One leader is usual, so that is only a warning. `UnreadLines.rivals` looks for the lines of a second one.
+    """
+    meaning, verb = _BEGINNINGS[finding.check]
+    holders = {node for file in files for node in file.holders[meaning]}
+    if len(holders) != 1:
         return finding
-
-
-def _lone_releases(log: MatchedLog) -> Iterator[Place]:
-    """Yield the releases that outnumber the acquires of their node, except where the log may begin during a hold."""
-    acquires: Counter[Any] = Counter()
-    releases: Counter[tuple[Any, str]] = Counter()  # A program may announce each release in two wordings.
-    for line in log.lines:
-        node = line.record.get("node")
-        if line.word is None:
-            if is_recognized(line):  # It may acquire without a template.
-                return
-        elif line.word.meaning is Meaning.ACQUIRE:
-            acquires[node] += 1
-        elif line.word.meaning is Meaning.RELEASE and acquires:
-            releases[node, line.word.text] += 1
-            if releases[node, line.word.text] > acquires[node]:
-                yield Place(log.file, line.number)
+    problem = f"By these templates only {min(holders)} ever {verb}, so there can be no conflict."
+    if finding.check == LEADERS:
+        warning = Omission(FindingKind.ONE_NODE, problem, "Check that they fit the other nodes.", Cause.VACUOUS)
+        return replace(finding, warnings=(*finding.warnings, warning))
+    remedy = "If the other nodes use other words, add a template for them with --word."
+    return with_doubts(finding, named_doubt(DoubtName.ONE_HOLDER, FindingKind.ONE_NODE, Cause.VACUOUS, problem, remedy))
 
 
 def _bare_receives(log: MatchedLog) -> Iterator[Place]:

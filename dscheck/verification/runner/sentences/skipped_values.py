@@ -1,4 +1,4 @@
-"""The alternatives in which a value that the templates skip is a thread, a name, a term or a mode.
+"""The alternatives in which a value that the templates skip is a thread, a name, a term, a mode or a time.
 
 `plain.unread_values` weighs such a value as it does an unread key. Each alternative has the templates that capture it.
 """
@@ -6,10 +6,12 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import chain, islice
+from itertools import chain, islice, pairwise
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.language.rules.template_patterns import DISCARD
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative
@@ -30,15 +32,18 @@ from dscheck.traces.logs.sentences.skipped import (
     with_capture,
 )
 from dscheck.traces.logs.sentences.words import Word
-from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, LEVEL
+from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, LEVEL, TIME
 from dscheck.verification.binding.plain.alternatives import Alternatives, remedy_of
 from dscheck.verification.binding.plain.suggestions import Suggestion
 
 _MEANINGS = {LOCKS: (Meaning.ACQUIRE, Meaning.RELEASE), LEADERS: (Meaning.LEADER, Meaning.FOLLOWER)}
 _MAX_VALUES = 4  # Each takes another verification.
 _COUNTERS = MEASURES | word_set("round pass loop cycle step turn entry depth ticket after clock term epoch")
+_UNLIKE_TIMES = (_COUNTERS | word_set("lamport lc logical")) - {"time"}
 _LIKE_TERMS = word_set("session round election reign tenure mandate era regime")
 _OF_THREADS = word_set("pool exec executor thr tid coroutine fiber port")
+_BEFORE_A_CALLER = word_set("in at via for")
+_NUMBER = lazy_pattern(r"[0-9]+(?:\.[0-9]+)?")
 _BEFORE_A_NAME = word_set("on for of")
 
 
@@ -87,13 +92,13 @@ class SkippedValues:
         for value in values_of_holds(lines, with_variants=True):
             has_ends = all(line in value.tokens for line in lines)
             overlap = unread_values.overlap_within_node(map(value.uses, stretches), ending) if has_ends else None
-            if (reason := _reason_to_warn(value, overlap, finding.check)) is not None:
-                yield self._finer_node(value, finding, reason)
+            if _may_divide_node(value, overlap, finding.check):
+                yield self._finer_node(value, finding, is_likely=overlap is Overlapping.CROSSED)
         if (place := self._unsearched) and stretches:
             problem = f"From {place} on, the skipped values were not searched for one that tells apart two holders."
             stated = remedy_of(Suggestion("none does", fields={"node": lines[0].node_key}))
             evidence = Doubt(Cause.AMBIGUOUS, problem, f"Capture it as a further `{{node}}`. {stated}", place)
-            yield Alternative(evidence, only_warns="the earlier lines have no such value")
+            yield Alternative(evidence, name=DoubtName.SHARED_NODE)
 
     def threads_of_only_node(self, finding: TraceFinding) -> Alternatives:
         """Yield the same for a log of one node, which has no verdict unless its threads are the nodes."""
@@ -119,7 +124,7 @@ class SkippedValues:
             remedy = remedy_of(Suggestion("it does not", fields={"group": "null"}))
             yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy, line.place), other, other)
 
-    def _finer_node(self, value: SkippedValue, finding: TraceFinding, reason: str) -> Alternative[Suggestion]:
+    def _finer_node(self, value: SkippedValue, finding: TraceFinding, *, is_likely: bool) -> Alternative[Suggestion]:
         line = value.example
         fields = {}
         if not line.word.captures("node"):  # The capture alone would replace the present node.
@@ -129,10 +134,13 @@ class SkippedValues:
         remedy = remedy_of(Suggestion("they are one node", fields={"node": line.node_key}))
         if finding.check == LOCKS:
             remedy += " If they are of two locks, capture it as `{lock}`."
-        if reason or finer is None:
+        if finer is None:
             remedy = f"If they are two nodes, capture it as a further `{{node}}`. {remedy}"
+        elif not is_likely:
+            remedy = f"{_in_place_of_words(finer)} {remedy}"
+        evidence = Doubt(Cause.AMBIGUOUS, problem, remedy, line.place)
         return Alternative(
-            Doubt(Cause.AMBIGUOUS, problem, remedy, line.place), finer, finer, must_decide=not reason, only_warns=reason
+            evidence, finer, finer, must_decide=is_likely, name=None if is_likely else DoubtName.SHARED_NODE
         )
 
     def _by_dropped_keys(self, stretches: Sequence[Sequence[Telling]]) -> Alternatives:
@@ -144,8 +152,36 @@ class SkippedValues:
                 fields = {"node": f'{key} + "/" + node'}
                 finer = Suggestion(f"each `{key}` has nodes of its own", fields=fields, words=self._stated)
                 problem = f"Records that differ in `{key}` are taken for those of one node."
-                evidence = Doubt(Cause.AMBIGUOUS, problem, remedy_of(Suggestion("they are", fields={"node": "node"})))
-                yield Alternative(evidence, finer, finer, only_warns=_NESTED if overlap is Overlapping.NESTED else "")
+                remedy = remedy_of(Suggestion("they are", fields={"node": "node"}))
+                name = None
+                if overlap is Overlapping.NESTED:
+                    name = DoubtName.SHARED_NODE
+                    remedy += f" {remedy_of(Suggestion(finer.assumes, fields=fields))}"
+                yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy), finer, finer, name=name)
+
+    def times(self, finding: TraceFinding) -> Alternatives:
+        """Yield the reading in which a number that rises at each node is the time, if the lines have no other."""
+        lines = self._claims(finding)
+        if finding.counts.get("terms") or any(TIME in line.record or line.field("ts") for line in lines):
+            return
+        numbers = [list(filter(_may_be_time, values)) for values in values_of_each_template(lines).values()]
+        if not (numbers and all(numbers)):
+            return
+        for at in range(min(max(map(len, numbers)), _MAX_VALUES)):
+            values = (own[min(at, len(own) - 1)] for own in numbers)
+            tokens = {line: token for value in values for line, token in value.tokens.items()}
+            if not _rises_like_a_time([(line.claim.node, float(tokens[line].text)) for line in lines]):
+                continue
+            other = self._captured(tokens, "ts", "it is the time")
+            if other is None or self._is_discarded(other):
+                continue
+            place = lines[0].place
+            problem = f"The templates skip `{tokens[lines[0]].text}` in {place}, which may be the time of the event."
+            remedy = f"{_in_place_of_words(other)} If the lines are in real-time order, pass --order total."
+            # Small integers that contradict the order of the lines reject nothing, but leave the reading unclear.
+            conflicts = (FindingKind.UNCLEAR_READING,)
+            evidence = Doubt(Cause.AMBIGUOUS, problem, remedy, place)
+            yield Alternative(evidence, other, other, conflicts=conflicts, name=DoubtName.LINE_ORDER)
 
     # --- Against a rejection ---
 
@@ -209,9 +245,12 @@ class SkippedValues:
         line, token = next(iter(tokens.items()))
         problem = f"The templates skip `{token.text}` in {line.place}, which may be the term."
         remedy = f"If it is, capture it as `{{term}}`. {remedy_of(Suggestion('not', fields={'term': 'null'}))}"
-        is_discarded = other and "".join(other.words).count(DISCARD) < "".join(self._stated).count(DISCARD)
-        reason = f"the user has written `{DISCARD}` for it" if is_discarded else ""
-        yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy, line.place), other, other, only_warns=reason)
+        name = DoubtName.SKIPPED_TERM if other and self._is_discarded(other) else None
+        yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy, line.place), other, other, name=name)
+
+    def _is_discarded(self, other: Suggestion) -> bool:
+        """Return whether the user has written `{_}` for a value that other templates capture."""
+        return "".join(other.words).count(DISCARD) < "".join(self._stated).count(DISCARD)
 
     # --- For the `read` line ---
 
@@ -237,22 +276,36 @@ class SkippedValues:
         return list(differing), [shown for shown in rest if shown not in differing]
 
 
-_NESTED = "a reentrant lock may be re-entered by a helper of its holder"
+def _in_place_of_words(other: Suggestion) -> str:
+    return f"{remedy_of(other).removesuffix('.')} instead of the present words."
 
 
-def _reason_to_warn(value: SkippedValue, overlap: Overlapping | None, check: str) -> str | None:
-    """Return why a value that divides a node only warns: nothing if it decides, and None if it shows nothing."""
-    if overlap is Overlapping.CROSSED:
-        is_name = _is_labelled_as_name(value) and "for" not in value.label[-2:]  # `for ann` may be the holder.
-        return "a node may take two locks, and release the first one first" if is_name else ""
+def _may_be_time(value: SkippedValue) -> bool:
+    is_measure = not _UNLIKE_TIMES.isdisjoint(value.label[-1:])
+    return not is_measure and all(_NUMBER.fullmatch(token.text) for token in value.tokens.values())
+
+
+def _rises_like_a_time(numbers: Sequence[tuple[str | None, float]]) -> bool:
+    """Return whether the numbers of each node rise, but unlike a count of its lines or an id of its holds."""
+    by_node: defaultdict[str | None, list[float]] = defaultdict(list)
+    for node, number in numbers:
+        by_node[node].append(number)
+    steps = [later - earlier for own in by_node.values() for earlier, later in pairwise(own)]
+    return min(steps, default=-1) >= 0 and 2 * steps.count(0) < len(steps) and not set(steps) <= {0, 1}
+
+
+def _may_divide_node(value: SkippedValue, overlap: Overlapping | None, check: str) -> bool:
+    """Return whether a value may tell apart two holders that are taken for one node."""
     if overlap is Overlapping.NESTED:
-        # A reentrant lock may log the caller of each acquire. But no role is reentrant.
-        if check == LOCKS:
-            return _NESTED if _may_be_thread(value) else None
-        is_explained = _is_labelled_as_name(value) or not _COUNTERS.isdisjoint(value.label[-1:])
-        return None if is_explained else _NESTED
-    is_repeated = check == LEADERS and all(line.claim.begins for line in value.tokens)
-    return "a leader may repeat itself for each peer" if is_repeated and _is_of_writer(value) else None
+        # A reentrant lock may log the caller of each acquire, as in `acquired in debit`. But no role is reentrant.
+        if check == LOCKS and _may_be_thread(value):
+            return True
+        is_caller = check == LOCKS and not _BEFORE_A_CALLER.isdisjoint(value.label[-1:])
+        return not (is_caller or _is_labelled_as_name(value) or not _COUNTERS.isdisjoint(value.label[-1:]))
+    if overlap is Overlapping.CROSSED:
+        # A node may take `fork 1` and `fork 2`, and release the first one first. But `for ann` may be the holder.
+        return not _is_labelled_as_name(value) or "for" in value.label[-2:]
+    return check == LEADERS and all(line.claim.begins for line in value.tokens) and _is_of_writer(value)
 
 
 def _may_be_thread(value: SkippedValue) -> bool:

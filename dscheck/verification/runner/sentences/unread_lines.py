@@ -16,6 +16,7 @@ from typing import NamedTuple
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.language.rules.template_patterns import SKIP
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.events.stated_values import REFUSAL
@@ -28,10 +29,10 @@ from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
 from dscheck.traces.logs.sentences.drafting import Drafter
 from dscheck.traces.logs.sentences.kinds import Kind
 from dscheck.traces.logs.sentences.lines import Sample, Sampled
-from dscheck.traces.logs.sentences.names import node_keys
+from dscheck.traces.logs.sentences.names import node_keys, node_named_in, texts_before_nodes
 from dscheck.traces.logs.sentences.words import ENDINGS, Word
 from dscheck.verification.binding.plain import unread_names
-from dscheck.verification.binding.plain.alternatives import Alternatives
+from dscheck.verification.binding.plain.alternatives import Alternatives, remedy_of
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.runner.sentences.accounts import message_of
 
@@ -145,7 +146,48 @@ class UnreadLines:
             is_routine = (around and not outside) or (is_announcement and not is_takeover)
             if not is_routine and (text := self._template_for(unread, meaning)):
                 alternative = self._alternative(unread.kind.example, meaning, {text: meaning.value})
-                yield alternative._replace(only_warns="most such lines are routine")
+                answers = (
+                    Suggestion("it does", words={text: meaning.value}),
+                    Suggestion("not", words={text: Meaning.IGNORE.value}),
+                )
+                seen = alternative.evidence
+                evidence = Doubt(seen.cause, seen.problem, " ".join(map(remedy_of, answers)), seen.place)
+                yield alternative._replace(evidence=evidence, name=DoubtName.UNREAD_HOLDER)
+
+    def rivals(self, finding: TraceFinding) -> Alternatives:
+        """If one node leads, yield a line with which another may claim to lead too, as in `node 2 is in charge`.
+
+        That node reports no role, no other node uses those words, and they do not precede the leadership.
+        """
+        if finding.check != LEADERS:
+            return
+        roles = [event for event in self._events if event[2].meaning in _MEANINGS[LEADERS]]
+        claims = [event for event in roles if event[2].meaning is Meaning.LEADER]
+        if len({node or _writer_of(member) for _, member, _, node in claims}) != 1:
+            return
+        start, first, _, _ = claims[0]
+        contexts = texts_before_nodes(self._words)
+        with_role = {author for _, member, _, node in roles for author in (node, _writer_of(member))}
+        for unread in self._unread:
+            members = unread.kind.members
+            named = (node_named_in(one.sentence.texts[0], contexts, self._nodes) for one in members.values())
+            pairs = zip(unread.nodes or named, members.values(), strict=True)
+            authors = {node or _writer_of(member) for node, member in pairs}
+            is_late = any(position > start or member.file != first.file for position, member in members.items())
+            # `in` marks routine work in a name such as `in_section`, but not in a sentence.
+            is_routine = unread_names.is_harmless(unread.name.replace(" in ", " ")) or unread_names.may_restart(
+                unread.name
+            )
+            is_own = _OF_OTHERS.isdisjoint(unread.kind.classes) and not unread_names.is_ending(unread.name)
+            if len(authors) == 1 and authors.isdisjoint(with_role) and is_late and is_own and not is_routine:
+                place = Place(unread.kind.example.file, unread.kind.example.sentence.line)
+                problem = (
+                    f"By these templates only one node ever leads. Another reports no role, and no template matches "
+                    f"its line {place}: {shortened(unread.name, 100)}."
+                )
+                remedy = "Add a template for that line with --word, as `leader`, `follower` or `ignore`."
+                yield Alternative(Doubt(Cause.VACUOUS, problem, remedy, place), name=DoubtName.ONE_HOLDER)
+                return
 
     @cached_property
     def _names_nodes_in_text(self) -> bool:
