@@ -39,6 +39,14 @@ class DoubtName(Enum):
     SEPARATE_RUNS = "separate-runs", "files that were written at the same time are separate runs", "--separate"
 
     # Replicas, fencing and histories
+    TEXT_AFTER_ENTRY = "text-after-entry", "the text that the templates leave out is no part of an entry"
+    UNCOMPARED_KEY = "uncompared-key", "the keys that are not compared are no part of an entry"
+    OTHER_WORDING = "other-wording", "the lines that only resemble a template report something else"
+    LATE_START = "late-start", "a replica that lacks the first entries has loaded a snapshot"
+    SEVERAL_RESOURCES = "several-resources", "each node that accepts tokens is a resource", "--field node=node"
+    KILLED_PROCESS = "killed-process", "a killed process prints nothing after its crash"
+    NIL_READS = "nil-reads", "a read of nil matches any value"
+    ONLY_NULL_READS = "only-null-reads", "every read has really returned null"
 
     # Rules
     UNCAUGHT_EXCEPTION = "uncaught-exception", "the rules on levels need not see a traceback", "--skip-unmatched"

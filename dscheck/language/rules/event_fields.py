@@ -13,7 +13,7 @@ from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 
 INVALID_FIELD = "DS0795"
-REST = "@rest"  # among the captures, the words after one that ends the template. They may belong to its value.
+REST = "@rest"  # among the captures, the text after the template. It may belong to the `entry`.
 
 _HOLE = re.compile(r"\{(?!_\})([A-Za-z_][\w.-]*)\}", re.ASCII)
 _NOT_A_HOLE = re.compile(r"\{[\w.+*/%-]*\}")

@@ -19,6 +19,7 @@ from dscheck.traces.causality.history_order import (
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import (
     ONLY_NULL,
+    WRITES_NEVER_READ,
     PreparedHistory,
     assumptions_of,
     built_in_words,
@@ -30,6 +31,7 @@ from dscheck.traces.checks.histories import (
     search_seconds,
     unannounced_writes,
 )
+from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import (
     FAILED,
@@ -118,6 +120,7 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
                 omissions = omissions or (_NO_READS,)
             counts = _counts(table, len(observations.keys))
             has_values = observations.has_values
+            lacks_values = not has_values and any(key.writes for key in observations.keys.values())
             # A transaction that is missing may have written any value once more.
             is_complete = observations.unrecorded is None and not trace.header.gaps
             if repeated_values and is_complete:
@@ -144,6 +147,10 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
     if finding.outcome is TraceOutcome.ACCEPTED:
         assumptions = plain.assumptions if plain else _limitations(trace, table, assumed, has_values=has_values)
         finding = assuming(finding, *assumptions, *(_session_assumptions(table) if session_order else ()))
+        if plain:
+            finding = with_doubts(finding, *plain.doubts)
+        elif lacks_values:
+            finding = with_doubts(finding, WRITES_NEVER_READ)
     if options.with_order and finding.data["levels"][STRICT]:
         return replace(finding, order=tuple(describe_with_location(table[number]) for number in verdicts.serial_order))
     return finding

@@ -12,6 +12,8 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks.definition import words_of
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
 from dscheck.traces.events.header_fields import ANY_INITIAL, GUESSED_TYPES, has_mark, header_value
 from dscheck.traces.events.history import (
@@ -109,6 +111,13 @@ _HOW_TO_PAIR = (
     "Each completion needs an invocation, and concurrent operations of one process need distinct ids in `op`."
 )
 ONLY_NULL = "Every read returned null."
+WRITES_NEVER_READ = named_doubt(
+    DoubtName.ONLY_NULL_READS,
+    FindingKind.NO_READ,
+    Cause.VACUOUS,
+    "Values are written, but every read returned null, which is also what a missing result looks like.",
+    "Check that the results of reads are recorded in `value`, and read after the writes.",
+)
 
 
 @record
@@ -119,6 +128,7 @@ class PreparedHistory:
         counts: statistics for the finding.
         any_initial: each key may start with any value, although `parts` start with null.
         assumptions: what an acceptance takes for granted or leaves unchecked.
+        doubts: those that an acceptance gets.
     """
 
     history: OperationTable
@@ -128,6 +138,7 @@ class PreparedHistory:
     counts: Mapping[str, int]
     any_initial: bool
     assumptions: tuple[Assumption, ...]
+    doubts: tuple[Omission, ...] = ()
 
     @property
     def tested(self) -> str:
@@ -256,7 +267,10 @@ def prepare(
     if echoing:
         meaning = "counts" if chosen is COUNTER else "flags"
         sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
-    if counts.get("reads") == 0 and not evidence.omissions:
+    has_only_null = counts.get("reads") == 0 and not evidence.omissions
+    # After a deletion, null is the very result that a test expects.
+    lacks_values = has_only_null and functions.isdisjoint(DELETE)
+    if has_only_null and not lacks_values:
         sentences.append(ONLY_NULL)
     if chosen is MULTI_REGISTER:
         sentences += transaction_caveats(history, assumed)
@@ -266,7 +280,31 @@ def prepare(
     assumptions = tuple(limitations(*_unchecked_counts(counts), *sentences))
     is_unset = isinstance(chosen, Cell) and not assumed.given
     any_initial = is_unset and options.isolation is None and may_start_with_data(trace)
-    return PreparedHistory(history, chosen, parts, evidence, counts, any_initial, assumptions)
+    if_accepted = (WRITES_NEVER_READ,) if lacks_values else ()
+    return PreparedHistory(history, chosen, parts, evidence, counts, any_initial, assumptions, if_accepted)
+
+
+def with_strict_null_compared(
+    run: Callable[[Trace, VerifyOptions], TraceFinding],
+) -> Callable[[Trace, VerifyOptions], TraceFinding]:
+    """Return a check that doubts an acceptance which needs a read of nil to match some other value."""
+
+    def compared(trace: Trace, options: VerifyOptions) -> TraceFinding:
+        finding = run(trace, options)
+        if finding.outcome is not TraceOutcome.ACCEPTED or finding.counts.get("wildcard reads") == 0:
+            return finding
+        if not assumptions_of(trace, options).null_is_wildcard:
+            return finding
+        strict = run(trace, replace(options, strict_null=True))
+        if strict.outcome is TraceOutcome.ACCEPTED:
+            return finding
+        seen = "The history is accepted only if a read of nil matches any value, as in Knossos."
+        remedy = "If nil means that the value is missing, pass --strict-null."
+        place = strict.core[0].place if strict.core else None
+        kind = FindingKind.UNCLEAR_READING
+        return with_doubts(finding, named_doubt(DoubtName.NIL_READS, kind, Cause.AMBIGUOUS, seen, remedy, place))
+
+    return compared
 
 
 def with_initial_values(
@@ -634,7 +672,7 @@ def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) ->
     """Complete the finding of a check that takes each process's invocation order as its program order."""
     finding = replace(finding, evidence=prepared.evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
-        return assuming(finding, *prepared.assumptions)
+        return with_doubts(assuming(finding, *prepared.assumptions), *prepared.doubts)
     overlapping = first_overlap(prepared.history.effective)
     if finding.outcome is not TraceOutcome.REJECTED or overlapping is None:
         return finding

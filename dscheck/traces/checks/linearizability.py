@@ -26,12 +26,14 @@ from dscheck.traces.checks.histories import (
     search_seconds,
     with_initial_values,
     with_result_classes,
+    with_strict_null_compared,
 )
 from dscheck.traces.checks.operation_order import (
     in_possible_orders,
     unless_unordered,
     violation_in_known_order,
 )
+from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import TRANSACTION, operation_names
@@ -177,7 +179,7 @@ def _accepted(prepared: PreparedHistory, results: Sequence[PartitionResult], *, 
     for result in results if prepared.model.is_opaque else ():
         prepared.model.confirm(result.part.assumed, result.part.calls_at(result.order))
     order = tuple(text for result in results for text in format_order(result.part, result.order)) if with_order else ()
-    return accepted(CHECK, prepared.tested, *prepared.assumptions, order=order)
+    return with_doubts(accepted(CHECK, prepared.tested, *prepared.assumptions, order=order), *prepared.doubts)
 
 
 def _undecided(results: Sequence[PartitionResult], max_nodes: int) -> TraceFinding:
@@ -204,7 +206,7 @@ def _validate(options: VerifyOptions) -> None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    in_possible_orders(_run),
+    with_strict_null_compared(in_possible_orders(_run)),
     options=("model", "object", "initial", "lease", "timeout"),
     required_by=("model", "object", "initial"),
     validate=_validate,

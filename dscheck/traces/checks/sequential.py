@@ -26,6 +26,7 @@ from dscheck.traces.checks.histories import (
     search_seconds,
     with_initial_values,
     with_result_classes,
+    with_strict_null_compared,
 )
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
@@ -173,7 +174,7 @@ def _explained_rejection(whole: ProgramSearch, counts: dict[str, int]) -> TraceF
 
 DEFINITION = TraceCheck(
     CHECK,
-    run,
+    with_strict_null_compared(run),
     options=("model", "object", "initial", "timeout"),
     by_name=True,
     of_history=True,

@@ -16,7 +16,12 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
-from dscheck.traces.checks.histories import finish_by_program_order, prepare, with_initial_values
+from dscheck.traces.checks.histories import (
+    finish_by_program_order,
+    prepare,
+    with_initial_values,
+    with_strict_null_compared,
+)
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import READ, Operation
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, accepted, assuming, limitations, rejected, unknown
@@ -209,7 +214,7 @@ def _contradiction(key: Hashable, cycle: Sequence[_Edge], keys: int) -> TraceFin
 
 DEFINITION = TraceCheck(
     CHECK,
-    run,
+    with_strict_null_compared(run),
     options=("initial",),
     by_name=True,
     of_history=True,

@@ -7,7 +7,6 @@
 
 import json
 import re
-from collections.abc import Collection
 from enum import Enum, auto
 from typing import Any
 
@@ -35,20 +34,6 @@ _UNITS = {unit: unit for unit in UNIT_SPELLINGS} | {
 _UNITS |= dict.fromkeys(("mins", "minute", "minutes"), "min")
 _UNIT_AT_END = lazy_pattern(r" ?[^\W\d]+\Z")
 _NEXT_WORD = lazy_pattern(r" ?\(?([^\W\d]+)(?![\w=])")
-
-_TIME = r"\d{4}[-/]\d\d[-/]\d\d(?:[T ](?=\d\d:))?|\d\d?:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?"
-_DURATION = rf"(?<![\w.])(?:\d+(?:\.\d+)? ?(?:{'|'.join(sorted(_UNITS, key=len, reverse=True))}))+(?!\w)"
-# A duration was measured if the line says so, as in `took 1m 3s`, `"elapsed_time": "1s"` or `(1s)`.
-_NAMES_OF_MEASURED = "in|after|at|time|took|taken|cost|elapsed|latency|lag|dur|duration|age|uptime"
-_BEFORE_MEASURED = rf"""(?<![A-Za-z-])(?i:(?:{_NAMES_OF_MEASURED})["' =:]+|t=)|[(\[]"""
-_MEASURED = rf"(?:{_BEFORE_MEASURED}){_DURATION}(?: {_DURATION})*|{_DURATION} (?:ago|elapsed)"
-# Otherwise whole seconds are an argument, as in `SLEEP k 10s`, and a finer duration was measured.
-_WHOLE_SECONDS = r"(?!0)(?:\d+ ?(?:s|secs?|seconds?|m|mins?|minutes?|h|d))+(?!\w)"
-_LIFETIME = rf"""(?i:ttl|expir[a-z]*(?: in| after)?|timeout)["' =:]+{_DURATION}"""  # an argument in any unit
-_TIME_OR_DURATION = lazy_pattern(f"(?P<kept>{_LIFETIME})|{_TIME}|{_MEASURED}|(?!{_WHOLE_SECONDS}){_DURATION}")
-_TAG = lazy_pattern(r"\[[A-Za-z_][A-Za-z_.-]+\]")  # the operation of `[put] x 1`
-_ASSIGNMENT = lazy_pattern(r" ?(?:[:+-]?=(?!>)|<-)")
-_BEFORE_NODE = r"(?i:node|server|replica|peer|leader|process|site|from|by|on|id)[ =:#_-]*"
 
 
 def integer_in(value: Any) -> int | None:
@@ -143,39 +128,10 @@ def _begins_list(short: str, long: str) -> bool:
     return is_sequence and more.startswith(items) and bool(following) and (not items or following in _ITEM_ENDS)
 
 
-def text_after_entry(match: re.Match[str], entry: str) -> str:
-    """Return the rest of the line after a final `{entry}`, unless the form of the entry shows where it ends."""
-    rest = match.string[match.end() :].partition("\n")[0].rstrip()
-    if _ASSIGNMENT.match(rest) or _TAG.fullmatch(match["entry"]):  # In `"x" = 1`, the quotes end only the key.
-        return rest
-    if match["entry"].startswith('"') and rest.startswith(' "'):  # Redis quotes each word: `"SET" "x" "1"`
-        return rest
-    if not rest or match["entry"].startswith(('"', "'", "(", "[", "{", "<")) or is_hash(entry):
-        return ""
-    return rest
-
-
 def with_mark_of_short_hash(match: re.Match[str], entry: str) -> str:
     """Give a captured entry the dots that end `ab12cd...`. A template takes them for punctuation."""
     is_marked = match.string.startswith("..", match.end("entry")) and _HEX.fullmatch(entry)
     return f"{entry}…" if is_marked else entry
-
-
-class IncidentalText:
-    """Removes from the rest of a line what differs between healthy nodes: times, durations and their own names."""
-
-    def __init__(self, nodes: Collection[str]) -> None:
-        # In `SET x 1`, the `1` is no node, although a node has that name.
-        unclear = [re.escape(node) for node in nodes if node.isdigit() or len(node) == 1]
-        clear = [re.escape(node) for node in nodes if not node.isdigit() and len(node) > 1]
-        # In `PAY bob 5` or `REMOVE n3`, a name that follows the captured word is its argument.
-        names = [*(rf"(?<!^ ){node}" for node in clear), *(f"{_BEFORE_NODE}{node}" for node in unclear)]
-        self._names = re.compile(rf"(?<!\w)(?:{'|'.join(names)})(?!\w)")
-
-    def removed_from(self, text: str) -> str:
-        """Return the text with a placeholder for each of those, and without final punctuation."""
-        text = self._names.sub("*", _TIME_OR_DURATION.sub(lambda found: found["kept"] or "*", text))
-        return re.sub(r"\s+", " ", text.rstrip(".!,; "))
 
 
 def with_following_unit(match: re.Match[str], offset: str) -> str:

@@ -15,7 +15,7 @@ Without ids, only the wording tells the lines of the old process from those of i
 - A *banner* is what a new process prints up to its start-up line, as `loading config` before `Starting server`.
 - A *life* is the lines from one start of the node to the next.
 - The *cautious* reading gives an unfamiliar line near a restart to the old process, and the ordinary reading gives it
-  to the new one. An acceptance that only the cautious reading loses stands with a warning.
+  to the new one. An acceptance that only the cautious reading loses gets the doubt `killed-process`.
 
 Each method takes time linear in the lines of the node.
 """

@@ -405,7 +405,8 @@ class NodeOutput:
                 time = None if nanoseconds is None else nanoseconds // size
             near = near if time is None else time
             actions = [event.action for event in events if event.node == node and event.is_declared]
-            process = "" if events and place in self._reports else line.process
+            is_name = line.process == node  # as the port in `[8001] ready`, which a replacement has too
+            process = "" if is_name or (events and place in self._reports) else line.process
             start_up = line.start_up
             task = line.task if start_up and not _is_name_of(line.task, node) else ""
             yield Line(place, time, process, line.shape, start_up, task, bool(actions), RECOVER in actions)

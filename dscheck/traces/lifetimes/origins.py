@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from dscheck.language.rules.matches import Match
-from dscheck.traces.events.event import ENTRY, Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import packed
 
 ORIGIN = "@origin"  # the entry of `Event.other` that holds an `Origin` until the views are made
@@ -36,13 +36,8 @@ class Origin(NamedTuple):
 
     @property
     def after_entry(self) -> str:
-        """The next words of the line, if the template ends with a capture that is part of `entry`."""
-        rest = self.match.texts[-1]
-        if not (rest and self.declared):
-            return ""
-        template = self.match.template
-        holes = (hole for field in template.fields if field.key == ENTRY for hole in field.holes)
-        return rest if any(template.text.endswith(f"{{{hole}}}") for hole in holes) else ""
+        """The text after the template, if that declares an `entry`."""
+        return (self.match.texts[-1] or "") if self.declared else ""
 
 
 def origins_of(trace: Trace) -> list[Origin]:

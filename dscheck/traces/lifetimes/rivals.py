@@ -6,9 +6,11 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.killed_processes import KilledProcesses, Survivor
@@ -67,7 +69,7 @@ def unless_process_survives(
     if certain_ends != possible_ends:
         other, certain_rival = check_until(certain_ends)
         if certain_rival is None:
-            return warned(acceptance, _possible_survival(survivors[rival]))
+            return with_doubts(acceptance, _possible_survival(survivors[rival]))
         rival = certain_rival
     crash = survivors[rival].crash
     last_line = certain_ends[rival]
@@ -87,13 +89,14 @@ def _possible_survival(survivor: Survivor) -> Omission:
             f"The process {line.process} still prints at {line.place}. "
             f"If it also printed {event}, it outlived its crash ({survivor.crash.place})."
         )
-        return Omission(FindingKind.OTHER_READING, reason, "Log the `pid` with each lock and role.", place=line.place)
-    reason = (
-        f"The result depends on taking {line.place} for a remark about the killed process {line.process}. "
-        f"If that process printed it, it outlived its crash ({survivor.crash.place})."
-    )
-    remedy = "If another process printed it, log that id under another key, such as `old_pid`."
-    return Omission(FindingKind.OTHER_READING, reason, remedy, place=line.place)
+        remedy = "Then that is the bug. To find out, log the `pid` with each lock and role."
+    else:
+        reason = (
+            f"The result depends on taking {line.place} for a remark about the killed process {line.process}. "
+            f"If that process printed it, it outlived its crash ({survivor.crash.place})."
+        )
+        remedy = "Then that is the bug. If another process printed it, log that id under a key such as `old_pid`."
+    return named_doubt(DoubtName.KILLED_PROCESS, FindingKind.PAUSED_NODE, Cause.AMBIGUOUS, reason, remedy, line.place)
 
 
 def with_nodes(trace: Trace, names: Sequence[str], last_lines: Mapping[str, Line]) -> Trace:

@@ -10,9 +10,11 @@ from dataclasses import replace
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.checks import single_leader
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.event import CRASH, Event, Fact, Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming, doubted, unconfirmed, warned
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, doubted, unconfirmed
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.killed_processes import KilledProcesses, OutlivedCrash, follows_election
@@ -69,8 +71,9 @@ def unless_node_was_paused(
 ) -> TraceFinding:
     """Doubt an acceptance that needs the crash of a node before the last line of its process.
 
-    If the node is silent until just before a restart, an unfamiliar line there only warns. It may be the old process's
-    `flushed 3 writes`, but also the new one's `recovering from WAL`. So does an unfamiliar start-up line.
+    If the node is silent until just before a restart, an unfamiliar line there is a doubt that the user can settle. It
+    may be the old process's `flushed 3 writes`, but also the new one's `recovering from WAL`. So is an unfamiliar
+    start-up line.
 
     Args:
         trace: the translated events, with every report of a crash.
@@ -92,7 +95,9 @@ def unless_node_was_paused(
                 "If the old process printed it, that process outlived its crash."
             )
             remedy = f"{other.remedy} If a supervisor writes to this file too, mark its line, such as `spawned:`."
-            return warned(finding, Omission(FindingKind.OTHER_READING, reason, remedy, place=place))
+            kind = FindingKind.PAUSED_NODE
+            doubt = named_doubt(DoubtName.KILLED_PROCESS, kind, Cause.AMBIGUOUS, reason, remedy, place)
+            return with_doubts(finding, doubt)
     return finding
 
 

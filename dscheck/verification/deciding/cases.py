@@ -11,7 +11,6 @@ from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.causality.whole_seconds import coarse_reading, doubt_at
 from dscheck.traces.checks import CONFORMANCE, mutual_exclusion, single_leader
 from dscheck.traces.checks.replayed_times import unless_check_is_replayed
-from dscheck.traces.checks.stated import CUT_ENTRY, with_longer_entries
 from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.arrays import np
@@ -159,10 +158,3 @@ def coarser_units(finding: TraceFinding, case: Case) -> Iterator[Alternative[Tra
         yield Alternative(evidence, name=DoubtName.TIME_UNIT)
     elif not {"lease", "delay_min"}.isdisjoint(used):
         yield Alternative(evidence)
-
-
-def longer_entries(_: TraceFinding, case: Case) -> Iterator[Alternative[Trace]]:
-    """Yield the reading in which a captured entry, such as `SET` of `SET x 1`, goes on to the end of its line."""
-    if longer := with_longer_entries(case.trace):
-        remedy = "End the template with `{entry...}$` to compare them, or with `{entry} ...` if they are irrelevant."
-        yield Alternative(Doubt(Cause.AMBIGUOUS, CUT_ENTRY, remedy), longer, must_decide=True)

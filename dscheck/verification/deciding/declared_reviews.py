@@ -10,7 +10,6 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.checks import causality, delivery, mutual_exclusion, replicated_log, single_leader
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.checks.reading_doubts import with_layout_remedy
-from dscheck.traces.checks.stated import CUT_ENTRY
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, INDEX, Trace
 from dscheck.traces.events.node_names import NUMBERED
@@ -24,7 +23,7 @@ from dscheck.traces.finding import (
     unknown,
 )
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle_doubt
+from dscheck.traces.guesses import GuessTopic, settle_doubt
 from dscheck.traces.logs.syntax.files.input_files import group_rotations
 
 _OF_SEVERAL_NODES = (mutual_exclusion.CHECK, single_leader.CHECK, replicated_log.CHECK)
@@ -88,13 +87,6 @@ def _spelling_of_peers(trace: Trace) -> str | None:
         if name[2] in peers:
             return f"If the peer `{name[2]}` is the node `{name[0]}`, declare `peer={name[1]}{{…}}{name[3]}`."
     return None
-
-
-def longer_entries(longer: Trace) -> Guess[Trace]:
-    """Return the guess that an entry is only its captured words, as `SET` of `SET x 1`, and not those of `longer`."""
-    remedy = "Capture each word, as in `entry={op},{key},{value}`; or end the template with `...` to ignore the rest."
-    alternative = Alternative(Doubt(Cause.AMBIGUOUS, CUT_ENTRY, remedy), longer)
-    return Guess(GuessTopic.EVENT, FindingKind.PART_OF_AN_ENTRY, lambda _: [alternative])
 
 
 def unless_clocks_are_unlinked(finding: TraceFinding, trace: Trace) -> TraceFinding:

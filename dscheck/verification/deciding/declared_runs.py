@@ -15,11 +15,12 @@ from dscheck.traces.causality.counted_messages import BY_COUNTING, with_counted_
 from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.checks import causality, mutual_exclusion, replicated_log, single_leader
 from dscheck.traces.checks.definition import words_of
+from dscheck.traces.checks.entry_rests import with_cut_entries
 from dscheck.traces.checks.evidence import INPUT, require_evidence
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, unknown
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import GuessTopic, settle, settle_doubt
+from dscheck.traces.guesses import GuessTopic, settle_doubt
 from dscheck.traces.lifetimes.crashes import with_crash_effects
 from dscheck.traces.lifetimes.exclusion_review import ExclusionRun, reviewed_exclusion
 from dscheck.traces.lifetimes.origins import ORIGIN
@@ -35,7 +36,6 @@ from dscheck.verification.binding.rule_runs import RuleRun, template_uses, unmat
 from dscheck.verification.deciding import declared_slips
 from dscheck.verification.deciding.cases import Case, Check
 from dscheck.verification.deciding.declared_reviews import (
-    longer_entries,
     no_check_applies,
     order_between_files,
     unless_clocks_are_unlinked,
@@ -191,8 +191,9 @@ class DeclaredCase:
             longer = self._run.with_longer_entries()
             if longer is None:
                 return acceptance
-            guess = longer_entries(replace(longer, header=self.trace.header))
-            return settle(acceptance, [guess], lambda other: replicated_log.check(other, self._options)).finding
+            found = replicated_log.check(replace(longer, header=self.trace.header), self._options)
+        remedy = "To compare it, capture each word, as in `entry={op},{key},{value}`. To skip it, end with `...`."
+        return with_cut_entries(acceptance, found, remedy)
 
     def unless_steps_are_declared(self, acceptance: TraceFinding) -> TraceFinding:
         """Doubt an acceptance that needs steps which are declared, but were not printed."""

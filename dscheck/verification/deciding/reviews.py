@@ -29,6 +29,7 @@ from dscheck.traces.checks import (
     replicated_log,
     single_leader,
 )
+from dscheck.traces.checks.entry_rests import with_rests_compared
 from dscheck.traces.checks.evidence import INPUT, require_evidence, unless_confused
 from dscheck.traces.checks.windows.gaps import unless_section_has_gap
 from dscheck.traces.events.event import Trace
@@ -88,7 +89,6 @@ def _settling(
 
 _COARSE_TIMES = _settling(GuessTopic.TIME, FindingKind.WHOLE_SECONDS, cases.coarse_times)
 _LATE_SENDS = _settling(GuessTopic.TIME, FindingKind.CLOCKS, lambda _, case: late_sends(case.trace))
-_LONGER_ENTRIES = _settling(GuessTopic.EVENT, FindingKind.PART_OF_AN_ENTRY, cases.longer_entries)
 _COARSER_UNITS = _settling(GuessTopic.UNIT, FindingKind.UNIT_OF_TIME, cases.coarser_units)
 
 
@@ -135,8 +135,13 @@ OF_A_FINDING: Sequence[Review[Case]] = (
     Review("whole seconds", (CONFORMANCE,), REJECTED, _COARSE_TIMES),
     # A send may have been logged after its delivery.
     Review("late sends", EVERY_CHECK, REJECTED, _LATE_SENDS),
-    # The replicas may agree only on the word that `{entry}` has captured.
-    Review("captured entries", WITH_ENTRIES, ACCEPTED, _LONGER_ENTRIES),
+    # The replicas may agree only on the part of each line that a template reads.
+    Review(
+        "captured entries",
+        WITH_ENTRIES,
+        ACCEPTED,
+        lambda found, case: with_rests_compared(found, case.trace, case.repeat),
+    ),
     # The times may be those at which Go has replayed a cached test.
     Review("cached test", EVERY_CHECK, APPLIED, cases.unless_test_is_cached),
 )

@@ -66,7 +66,8 @@ def assert_result(report, outcome, phrase=""):
             ([("put", 1, None), ("put", 2, None)], {}, UNKNOWN, "No successful read"),
             ([("put", None, None), ("get", None, None)], {}, UNKNOWN, "No successful read"),
             ([("put", 1, None, "x"), ("get", None, None, "y")], {}, UNKNOWN, "No successful read"),
-            ([("get", None, None), ("put", 1, None)], {}, ACCEPTED, ""),
+            ([("get", None, None), ("put", 1, None)], {}, UNKNOWN, "only-null-reads"),
+            ([("put", 1, None), ("delete", None, None), ("get", None, None)], {}, ACCEPTED, ""),
             ([("put", 1, None), ("get", None, 1), ("get", None, 1)], {}, ACCEPTED, "3 operations"),
             ([("enqueue", 1, None)], {}, UNKNOWN, "No successful read"),
             ([("txn", [["w", "x", 1]], [["w", "x", 1]])], {}, UNKNOWN, "No successful read"),
@@ -92,7 +93,8 @@ def test_null_is_a_wildcard_only_in_jepsen_histories_with_an_initial_value():
     tested = replace(
         sequential_trace(("p", "write", 1, 1), ("p", "read", None, None), ("p", "read", None, 1)), format="jepsen-edn"
     )
-    assert_result(dscheck.verify(tested, initial=0), ACCEPTED, "1 read of nil matched any value")
+    assert_result(dscheck.verify(tested, initial=0), UNKNOWN)
+    assert_result(dscheck.verify(tested, initial=0, assume=["nil-reads"]), ACCEPTED, "1 read of nil matched any value")
     assert_result(dscheck.verify(jepsen, initial=0, strict_null=True), REJECTED)
     assert_result(dscheck.verify(jepsen), REJECTED)
     assert_result(dscheck.verify(native, initial=0), REJECTED)
@@ -132,7 +134,7 @@ IN_SECONDS = [{"format": "dscheck-trace/1", "clock": {"unit": "s"}}, *holds("a",
                 ACCEPTED,
                 "",
             ),
-            (PIPELINED, {}, ACCEPTED, ""),
+            (PIPELINED, {"assume": ["only-null-reads"]}, ACCEPTED, ""),
             (PIPELINED, {"checks": "session-guarantees"}, UNKNOWN, "concurrent operations"),
             ([*PIPELINED, {"node": "b", "f": "read", "value": 9}], {}, UNKNOWN, "no `kind`"),
             ([call("invoke", "read", key="x"), call("ok", "read", key="y")], {}, UNKNOWN, "another key"),

@@ -76,21 +76,21 @@ def test_verdict_and_first_wrong_index(replicas: str, outcome: str, index: int |
         None,
     ),
 )
-def test_late_start_in_a_whole_log_is_a_warning(tmp_path, replicas, missed, option) -> None:
+def test_late_start_in_a_whole_log_is_unknown(tmp_path, replicas, missed, option) -> None:
     records = [{"format": "dscheck-trace/1", "replicated_log": True}, *records_of(replicas)]
     (tmp_path / "run.jsonl").write_text("".join(f"{json.dumps(one)}\n" for one in records), "utf-8")
     report = dscheck.verify(tmp_path / "run.jsonl", **({option: True} if option else {}))
     (finding,) = (one for one in report.traces[0].findings if one.check == CHECK)
-    assert finding.outcome == "accepted"
-    named = [one.reason.startswith("n1 ") and missed in one.reason for one in finding.warnings]
+    assert finding.outcome == ("unknown" if missed and option else "accepted")
+    named = [one.reason.startswith("n1 ") and missed in one.reason for one in finding.doubts]
     assert named == ([True] if missed and option else [])
 
 
-def test_late_start_is_no_warning_if_events_may_be_missing() -> None:
+def test_late_start_is_no_doubt_if_events_may_be_missing() -> None:
     header = {"format": "dscheck-trace/1", "replicated_log": True, "gaps": True}
     (trace,) = read_records([header, *records_of("1a 2b | 2b")], "run", ReadOptions())
     finding = replicated_log.check(trace, VerifyOptions(finished=True))
-    assert (finding.outcome, finding.warnings) == ("accepted", ())
+    assert (finding.outcome, finding.doubts) == ("accepted", ())
 
 
 @pytest.mark.parametrize(

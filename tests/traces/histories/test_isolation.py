@@ -43,13 +43,16 @@ def edited(history, edit):
     return replace(history, events=tuple(map(edit, history.events)))
 
 
+NULLS = ["only-null-reads"]  # The smallest examples of several anomalies read nothing else.
+
+
 def finding_of(history, level, **options):
-    return dscheck.verify(history, checks="isolation", isolation=level, **options).traces[0].findings[0]
+    return dscheck.verify(history, checks="isolation", isolation=level, assume=NULLS, **options).traces[0].findings[0]
 
 
 def outcome_of(history, level, **options):
     checks = "isolation" if level else "linearizability"
-    return dscheck.verify(history, checks=checks, isolation=level, **options).outcome
+    return dscheck.verify(history, checks=checks, isolation=level, assume=NULLS, **options).outcome
 
 
 ANOMALIES = [
@@ -294,7 +297,7 @@ def test_session_order_applies_to_every_level(text, processes, levels, anomaly):
 
 
 def test_only_causal_implies_session_order():
-    history = parsed("w x 1; r x null", "aa")
+    history = parsed("w x 1; r x null; r x 1", "aab")
     dscheck.assert_isolated(history, "serializable")
     for level, session_order in (("serializable", True), ("causal", False)):
         with pytest.raises(AssertionError, match="session"):
@@ -454,7 +457,7 @@ def one_transaction(*steps):
 
 def assumptions_of(history, level, **options):
     checks = "isolation" if level else "linearizability"
-    [result] = dscheck.verify(history, checks=checks, isolation=level, **options).traces
+    [result] = dscheck.verify(history, checks=checks, isolation=level, assume=NULLS, **options).traces
     assert result.outcome == "accepted"
     return " ".join(result.assumptions)
 
@@ -471,7 +474,7 @@ def usual_assumptions(level):
         (with_header("w x 1; r x 1", gaps=True), {}, "--gaps"),
         (with_header("w x 1; w x 1; r x 1", gaps=True), {}, "--gaps"),
         (with_header("r x null; w x 1; r x 1", initial={"x": 0}), {}, "`init`"),
-        (parsed("r x null; w x 1"), {}, "Every read returned null"),
+        (parsed("r x null; w x 1"), {}, "read returned null"),
         (parsed("r x null; w x 1; r x 1"), {"initial": {"X": 0}}, "initial value of `X` belongs to no key"),
         (one_transaction(["w", 1, 1], ["r", "1", None]), {}, '1 and "1" are taken to be two keys'),
         (sequential_trace(("a", "write", 1, None), ("a", "read", None, 1), ("a", "write", 2, None, "x")), {}, "`key`"),

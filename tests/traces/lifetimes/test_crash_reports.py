@@ -55,7 +55,7 @@ FOLDERS = {
     "start-up": (f"{TAKEOVER}, @8 Starting server, @9 yields", "accepted"),
     "banner": (f"{TAKEOVER}, @8 loading, @9 Starting server", "accepted"),
     "start-up before the report": (
-        "n1.log: @1 wins, @5 Starting server, @9 idle | n2.log: @6 n1 is down, @7 wins",
+        "n1.log: @0 Starting server, @1 wins, @5 Starting server, @9 idle | n2.log: @6 n1 is down, @7 wins",
         "accepted",
     ),
     "start-up before the election": (
@@ -241,7 +241,7 @@ def test_crash_of_the_holder_of_a_lease(tmp_path, logs, lease, outcome):
         ("Starting worker 1 on port 80", "Starting worker 2 on port 80", "Starting worker 1 on port 81"),
         ("worker 1 started", "worker 2 started", None),
         ("worker started id=1", "worker started id=2", None),
-        ("worker started worker=1 run_id=a", "worker started worker=2 run_id=a", "worker started worker=1 run_id=b"),
+        ("worker started worker=1 run_id=a7", "worker started worker=2 run_id=a7", "worker started worker=1 run_id=b4"),
         ('{"msg":"Starting worker","worker":1}', '{"msg":"Starting worker","worker":2}', None),
         ("Starting server, Starting worker 1", "Starting worker 2, Starting server", None),
         ("Starting client for billing", "Starting client for mail", None),

@@ -112,7 +112,7 @@ def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
-    ("steps", "strict_outcome"),
+    ("steps", "outcome"),
     [
         ("b wins, a replays", "unknown"),
         ("a replays, b wins", "accepted"),
@@ -120,10 +120,9 @@ def test_random_crash_log_has_one_verdict_by_fields_mapping_and_declarations(tmp
         ("b wins, a returns, a replays", "accepted"),
     ],
 )
-def test_unfamiliar_line_before_a_restart_warns_if_it_matters(tmp_path, steps, strict_outcome):
+def test_unfamiliar_line_before_a_restart_is_doubted_if_it_matters(tmp_path, steps, outcome):
     run = f"a loads, a Starting server, a wins, a dies, {steps}, a Starting server".split(", ")
-    assert outcomes(tmp_path, run) == ["accepted"] * 3
-    assert outcomes(tmp_path, run, strict=True) == [strict_outcome] * 3
+    assert outcomes(tmp_path, run) == [outcome] * 3
 
 
 def test_postponed_crash_is_an_assumption(tmp_path):
@@ -219,14 +218,6 @@ def test_conversion_keeps_the_verdict_or_is_refused(tmp_path, log, is_refused):
         assert f"is {outcome}" in str(result.exception)
     else:
         assert dscheck.verify(converted).outcome == outcome
-
-
-def test_unfamiliar_line_before_a_restart_warns(tmp_path):
-    start = "node=a Starting server"
-    log = f"all.log: @0 node=a loads, @0 {start}, {TAKEOVER.removeprefix('all.log: ')}, @7 node=a replays, @8 {start}"
-    report = verified_files(tmp_path, log)
-    assert report.outcome == "accepted"
-    assert any(finding.warnings for finding in report.traces[0].findings)
 
 
 def test_concurrent_processes_of_a_host_may_be_rivals(tmp_path):

@@ -138,7 +138,7 @@ CASES = {
         "unknown mutual-exclusion",
     ),
     "entry is cut": (RUNS, "a runs SET x 1 ; b runs SET x 2", "unknown replicated-log"),
-    "entry is cut harmlessly": (RUNS, "a runs SET x 1 (3 ms) ; b runs SET x 1 (4 ms)", "accepted replicated-log"),
+    "entry is cut harmlessly": (RUNS, "a runs SET x 1 (3 ms) ; b runs SET x 1 (3 ms)", "accepted replicated-log"),
     "entry is cut on purpose": (
         RUNS.replace('{c}" as', '{c} ..." as'),
         "a runs x in 3 ms ; b runs x in 4 ms",

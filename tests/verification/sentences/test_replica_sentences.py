@@ -1,6 +1,7 @@
 """Logs of replicas, fenced resources and clocks, as programs print them."""
 
 import json
+import re
 
 import pytest
 
@@ -39,14 +40,14 @@ CASES = {
     "a further word": (
         "[r1] has 1: x; [r2] has 1: x; [r3] (leader) has 1: y",
         "--word '[{node}] has {index}: {entry}=apply'",
-        "unknown unclear reading",
+        "unknown other reading",
     ),
     "a further word that denies": ("r1 has slot 1: x; r2 has slot 1: x; r2 has not slot 1: y", SLOTS, "accepted"),
     "a further word repeats a step": ("r1 has slot 1: x; r2 has slot 1: x; r2 has now slot 1: x", SLOTS, "accepted"),
     "another role": (
         "Backup r1 applies 1: x; Backup r2 applies 1: x; Primary r3 applies 1: y",
         DECIDE.replace("{node}", "Backup {node}"),
-        "unknown unclear reading",
+        "unknown other reading",
     ),
     "another step": (
         "r1 applies slot 1: x; r2 applies slot 1: x; r3 appends slot 1: y",
@@ -61,12 +62,12 @@ CASES = {
     "the further word describes the write": (
         "took token 2; took retried token 1",
         FENCED.replace("took", "took token"),
-        "unknown unclear reading",
+        "unknown other reading",
     ),
     "the further word is the verb": (
         "[db] write id 2; [db] accepted write id 1",
         "--word '[{node}] write id {token}=fenced'",
-        "unknown unclear reading",
+        "unknown other reading",
     ),
     "other offsets": (
         "a clock offset 1ms; a max offset 500ms; a UTC offset 37s; a rejected offset 2s",
@@ -74,52 +75,54 @@ CASES = {
         "accepted",
     ),
     "a quoted key is assigned": ('r1 applies 1: "x" = 1; r2 applies 1: "x" = 2', APPLY, "unknown part of an entry"),
-    "words after quotes": ('r1 applies 1: "x" => 1 waiting; r2 applies 1: "x" => 2 waiting', APPLY, "accepted"),
+    "words after quotes": (
+        'r1 applies 1: "x" => 1 waiting; r2 applies 1: "x" => 2 waiting',
+        APPLY,
+        "unknown part of an entry",
+    ),
     "a duration is an argument": ("r1 applies 1: TTL 10s; r2 applies 1: TTL 20s", APPLY, "unknown part of an entry"),
     "a duration follows the key": (
         "r1 applies 1: EXPIRE k 10s; r2 applies 1: EXPIRE k 20s",
         APPLY,
         "unknown part of an entry",
     ),
-    "a duration in Go's format is an argument": (
-        "r1 applies 1: grant ttl=1m0s; r2 applies 1: grant ttl=2m0s",
-        DECIDE,
-        "unknown part of an entry",
-    ),
-    "equal arguments and other latencies": (
-        "r1 applies 1: EXPIRE k 10s in 2s; r2 applies 1: EXPIRE k 10s in 0.5s",
-        APPLY,
-        "accepted",
-    ),
-    "whole seconds that are measured": (
-        "r1 applies 1: x (1s), age=3s, sent 5s ago; r2 applies 1: x (20ms), age=4s, sent 6s ago",
-        APPLY,
-        "accepted",
-    ),
-    "a short lifetime": ("r1 applies 1: SET ttl=100ms; r2 applies 1: SET ttl=200ms", APPLY, "unknown part of an entry"),
-    "an expiry is no latency": (
-        "r1 applies 1: k expires in 10s; r2 applies 1: k expires in 20s",
+    "a duration in brackets": (
+        "r1 applies 1: EXPIRE k (10s); r2 applies 1: EXPIRE k (20s)",
         APPLY,
         "unknown part of an entry",
     ),
-    "a maximum age": ("r1 applies 1: k max-age=10s; r2 applies 1: k max-age=20s", APPLY, "unknown part of an entry"),
-    "a key named t": ("r1 applies 1: EXPIRE t 10s; r2 applies 1: EXPIRE t 20s", APPLY, "unknown part of an entry"),
-    "labels of latencies": (
-        'r1 applies 1: x dur="1s" wait_time=1s cost 1m 3s [1s]; r2 applies 1: x dur="2s" wait_time=2s cost 1m 4s [2s]',
+    "an operation in a tag": ("r1 applies 1: <put> x 1; r2 applies 1: <put> x 2", APPLY, "unknown part of an entry"),
+    "a bar ends the capture": (
+        "INFO|kv|r1 applies 1: SET|1; INFO|kv|r2 applies 1: SET|2",
+        APPLY,
+        "unknown part of an entry",
+    ),
+    "nodes in columns": ("r1 applies 1: x;      r2 votes;      r2 applies 1: x", APPLY, "accepted"),
+    "an ignored continuation": (
+        "r1 applies 1: x;   took 1; r2 applies 1: x;   took 2",
+        f"{APPLY} --word 'took {{_}}=ignore'",
+        "accepted",
+    ),
+    "an earlier step is overwritten": (
+        "r1 keeps 1: y; r1 keeps 1: x; r1 applies 1: x; r2 applies 1: x",
         APPLY,
         "accepted",
     ),
-    "an argument before a latency": (
-        "r1 applies 1: WAIT k 1s cost 1s; r2 applies 1: WAIT k 2s cost 1s",
-        APPLY,
-        "unknown part of an entry",
+    "another verb without an index": ("r1 applies a; r2 applies a; r2 leaves early", COUNTED, "accepted"),
+    "a holder has an old token": ("took token 2; holds token 1", FENCED.replace("took", "took token"), "accepted"),
+    "a replica has a file in other words": (
+        "decided 1: x // decided 1: x // decided on y",
+        "--word 'decided {index}: {entry}=decide'",
+        "unknown unclear reading",
     ),
     "each word is quoted": ('r1 applies 1: "SET" "x"; r2 applies 1: "SET" "y"', APPLY, "unknown part of an entry"),
     "equal quoted words": ('r1 applies 1: "SET" "x"; r2 applies 1: "SET" "x"', APPLY, "accepted"),
-    "a compound operation": ("r1 applies 1: [kv.put] x; r2 applies 1: [kv.put] y", APPLY, "unknown part of an entry"),
     "an operation in brackets": ("r1 applies 1: [put] x 1; r2 applies 1: [put] x 2", APPLY, "unknown part of an entry"),
-    "equal arguments after brackets": ("r1 applies 1: [put] x in 1ms; r2 applies 1: [put] x in 2ms", APPLY, "accepted"),
-    "a bare latency": ("r1 applies 1: x 3ms; r2 applies 1: x 1.5s; r3 applies 1: x 0s", APPLY, "accepted"),
+    "a bare latency": (
+        "r1 applies 1: x 3ms; r2 applies 1: x 1.5s; r3 applies 1: x 0s",
+        APPLY,
+        "unknown part of an entry",
+    ),
     "a date is taken for the node": (
         f"{AT}1 r1 INFO applies 1: x; {AT}2 r2 INFO applies 1: x",
         APPLY.replace("{node}", "{node} ..."),
@@ -133,17 +136,17 @@ CASES = {
     "another kind of value": (
         "r1 applies block 1: x; r2 applies block 1: x; r2 applies state 1: y",
         DECIDE.replace("applies", "applies block"),
-        "accepted",
+        "unknown other reading",
     ),
     "a further word before a token": (
         "took token 2; took stale token 1",
         FENCED.replace("took", "took token"),
-        "unknown unclear reading",
+        "unknown other reading",
     ),
     "a large offset has another verb": (
         "a adjust time offset 1ms; b step time offset 4s",
         OFFSET.replace("is off by", "adjust time offset"),
-        "unknown unclear reading",
+        "unknown other reading",
     ),
     "a template takes a refused write": ("took 2 ok; took 1 rejected", FENCED, "unknown unclear reading"),
     "a write should have been refused": (
@@ -188,18 +191,16 @@ CASES = {
         DECIDE.replace("}=", "} ...="),
         "accepted",
     ),
-    "durations, times and nodes after an entry": (
-        "r1 applies 1: v in 3 ms at 10:00:01 from r2; r2 applies 1: v in 1.5s at 10:00:02 from r1",
+    "words after a hash": (
+        "r1 applies 1: ab12cd txs 1; r2 applies 1: ab12cd txs 2",
         DECIDE,
-        "accepted",
+        "unknown part of an entry",
     ),
-    "words after a hash": ("r1 applies 1: ab12cd txs 1; r2 applies 1: ab12cd txs 2", DECIDE, "accepted"),
-    "words after a hash without a letter": (
-        "r1 applies 1: ab12cd; r1 applies 2: 123456 txs 1; r2 applies 2: 123456 txs 2",
+    "words after brackets": (
+        "r1 applies 1: [a b] try 1; r2 applies 1: [a b] try 2",
         DECIDE,
-        "accepted",
+        "unknown part of an entry",
     ),
-    "words after brackets": ("r1 applies 1: [a b] try 1; r2 applies 1: [a b] try 2", DECIDE, "accepted"),
     "a hash that ends in dots": ("r1 applies 1: ab12cd...; r2 applies 1: ab12cd34ef", DECIDE, "accepted"),
     "an unmarked prefix": ("r1 applies 1: ab12cd; r2 applies 1: ab12cd34", DECIDE, "unknown unclear reading"),
     "an unmarked prefix is applied": ("r1 applies 1: ab12cd; r2 applies 1: ab12cd34", APPLY, "unknown unclear reading"),
@@ -403,7 +404,8 @@ REPAIRED = {
 
 
 def report_on(folder, log, options):
-    for name, text in zip("ab", log.split(" // "), strict=False):
+    files = log.split(" // ")
+    for name, text in zip("ab" if len(files) < 3 else ("n1", "n2", "n3"), files, strict=False):
         (folder / f"{name}.log").write_text("".join(f"{line}\n" for line in text.split("; ")), "utf-8")
     return verified(folder, options)
 
@@ -461,9 +463,28 @@ def test_a_pass_names_a_node_that_shares_no_index(options, tmp_path):
         ("p2 took 1; p2 took 2; p1 took 1", FENCED.replace("took", "{node} took"), False),
     ],
 )
-def test_a_blind_pass_fails_under_strict(log, options, is_blind, tmp_path):
-    assert report_on(tmp_path, log, options).ok
-    assert report_on(tmp_path, log, f"{options} --strict").ok is not is_blind
+def test_a_blind_pass_is_unknown(log, options, is_blind, tmp_path):
+    assert report_on(tmp_path, log, options).outcome == ("unknown" if is_blind else "accepted")
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    "template", ["{node} applies {index}: {entry}", "{node} applies {index}", "{node} applies {index}: Do({entry...})"]
+)
+def test_printed_templates_compare_and_skip_the_rest(template, tmp_path):
+    log = "r1 applies 1: Do(Put(a), 1); r2 applies 1: Do(Put(a), 2)"
+    (finding,) = report_on(tmp_path, log, f"--word '{template}=apply'").traces[0].answered
+    printed = re.findall(r"--word '.*?'", finding.reason)
+    assert [report_on(tmp_path, log, options).outcome for options in printed] == ["rejected", "accepted"]
+
+
+@pytest.mark.second_tier
+def test_continuation_is_compared_in_a_long_log(tmp_path):
+    lines = [f"{AT}1 INFO r{node} applies {at}: UPDATE;     SET {at}" for at in range(3000) for node in (1, 2)]
+    options = APPLY.replace("{entry}", "{entry...}$")
+    assert report_on(tmp_path, "; ".join(lines), options).ok
+    lines[-3] += "0"
+    assert report_on(tmp_path, "; ".join(lines), options).outcome == "unknown"
 
 
 @pytest.mark.second_tier

@@ -13,7 +13,7 @@ from dscheck.traces.logs.meaning.detection.log_fields import has_nested_fields
 from dscheck.traces.logs.meaning.detection.writers import Writer, writer_of
 from dscheck.traces.logs.meaning.entries import Layout, layout_of_keys, level_in
 from dscheck.traces.logs.meaning.inner_lines import HOST_OBJECTS, PAYLOAD_KEYS
-from dscheck.traces.logs.meaning.node_logs import process_id
+from dscheck.traces.logs.meaning.node_logs import printed_process_id
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.json_text import object_or_none, repeated_keys
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import SYSLOG_ESCAPE
@@ -164,7 +164,7 @@ class RecordBlock(EntryBlock):
 
     def processes(self, indices: Sequence[int]) -> list[str]:
         """Return the process ids."""
-        return list(map(process_id, self.records(indices)))
+        return list(map(printed_process_id, self.records(indices)))
 
     def time_key(self, index: int) -> str:
         """Return the key of a timestamp."""

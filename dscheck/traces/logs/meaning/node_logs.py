@@ -28,10 +28,12 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import (
     CONTAINER,
     FILE,
     HOST,
+    LOGGER,
     PID,
     TEXT,
     TIME,
     parse_prose,
+    process_in_brackets,
     process_in_tag,
     split_prefix,
 )
@@ -347,6 +349,14 @@ def process_id(logged: Mapping[str, Any]) -> str:
     if process := logged.get(PID) or logged.get("pid"):
         return str(process)
     return process_in_tag(str(logged[TEXT]), has_header=HOST in logged) if TEXT in logged else ""
+
+
+def printed_process_id(logged: Mapping[str, Any]) -> str:
+    """Like `process_id`, but also read the `[4101]` of a preamble.
+
+    That may be a thread or a port too. So it only tells a killed process from its replacement, and names no node.
+    """
+    return process_id(logged) or process_in_brackets(str(logged.get(LOGGER, "")), str(logged.get(TEXT, "")))
 
 
 def add_process_id(logged: dict[str, Any]) -> None:

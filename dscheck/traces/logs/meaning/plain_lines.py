@@ -34,6 +34,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import (
     leading_time,
     parse_body,
     parse_prose,
+    process_in_brackets,
     process_in_tag,
     split_prefix,
 )
@@ -145,7 +146,12 @@ class TextBlock(EntryBlock):
     def _process(self, at: int) -> str:
         head = self._heads[at]
         logged = process_id(self._records[at]) if at in self._records else ""
-        return logged or process_in_tag(self.lines[at], head.body, has_header=head.has_header)
+        line = self.lines[at]
+        if process := logged or process_in_tag(line, head.body, has_header=head.has_header):
+            return process
+        if "[" not in line:
+            return ""
+        return process_in_brackets(dict(head[head.names(line)]).get(LOGGER, ""), line[head.body :])
 
     def time_key(self, index: int) -> str:  # noqa: ARG002 - the same for all lines
         """Return the key that stands for a timestamp in the preamble."""

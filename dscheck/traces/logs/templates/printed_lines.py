@@ -18,7 +18,7 @@ from dscheck.traces.logs.meaning.detection.log_fields import message_text
 from dscheck.traces.logs.meaning.detection.writers import Writer
 from dscheck.traces.logs.meaning.entries import LocatedMessage, LogEntry, Selection
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock
-from dscheck.traces.logs.meaning.node_logs import process_id
+from dscheck.traces.logs.meaning.node_logs import printed_process_id
 from dscheck.traces.logs.syntax.signals import START_UP
 from dscheck.traces.logs.templates.reports import action_of, node_holes, reported_actions
 
@@ -112,7 +112,7 @@ class PrintedLines:
     def add(self, entry: LogEntry, matches: Sequence[Match]) -> None:
         """Take note of the next line, and of the templates that it matches."""
         own = [match for match in matches if not match.is_report]
-        process = own[-1].process if own else process_id(entry.record)
+        process = own[-1].process if own else printed_process_id(entry.record)
         time = None if matches else entry.time
         body = message_text(entry.record)
         text = entry.texts[0]

@@ -10,7 +10,7 @@ from dscheck.base.wording import counted, listed
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.events.event import ENTRY, NOTHING, REPORTED_LEADER, Event, Fact, Trace
+from dscheck.traces.events.event import ENTRY, NOTHING, REPORTED_LEADER, Event, Fact, Place, Trace
 from dscheck.traces.events.header_fields import REPLICATED_LOG, header_with_field
 from dscheck.traces.events.node_names import nodes_by_number
 from dscheck.traces.events.packed_events import PackedEvents, nodes_in, packed
@@ -134,8 +134,17 @@ class DeclaredRun:
         rests = [origin.after_entry for origin in self._origins]
         if not any(rests):
             return None
+        # If two templates read one line, only what follows both is left out.
+        places = [event.place for event in self._events]
+        shortest: dict[Place, str] = {}
+        for place, rest, origin in zip(places, rests, self._origins, strict=True):
+            if origin.match.template.may_cut_value:
+                shortest[place] = min(shortest.get(place, rest), rest, key=len)
+        rests = [rest if rest == shortest.get(place) else "" for place, rest in zip(places, rests, strict=True)]
         pairs = zip(self._events.column("other"), rests, strict=True)
-        others = [{**other, ENTRY: other[ENTRY] + rest} if rest else other for other, rest in pairs]
+        others = [
+            {**other, ENTRY: f"{other[ENTRY]}{rest}"} if rest and ENTRY in other else other for other, rest in pairs
+        ]
         return replace(self._trace, events=self._events.changed(other=others))
 
     def without(self, dropped: Iterable[Event]) -> "DeclaredRun":

@@ -7,6 +7,7 @@ Only a key called `index`, `group` or `lock` is read as such. `shard` may be the
 Likewise `command` may be the entry, and `accepted=false` may say that a write was refused.
 """
 
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.stated_meanings import stated_key
 from dscheck.traces.events.stated_values import REFUSAL, text_of
 from dscheck.traces.finding import TraceFinding
@@ -60,7 +61,7 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
             remedy = f"If it belongs to the entry, pass --field 'entry={read[0].source} + \" \" + {key}'."
             if read[0].source == "entry":
                 remedy += " If not, pass --field entry=entry."
-            yield checked(problem, suggestion, remedy, only_warns="the user has said what the entry is")
+            yield checked(problem, suggestion, remedy, name=DoubtName.UNCOMPARED_KEY)
         else:
             yield checked(problem, suggestion, "If it is not the entry, pass --field entry=null.")
 

@@ -46,6 +46,7 @@ _PARTS_WITHOUT_TYPE = frozenset({CONTAINER, HOST, PID, TIME, LOGGER, TEXT})
 # `host app[12]:` or `host app 12 - -`. When rsyslog stores a message of RFC 5424, it writes `host app[12] `.
 _SYSLOG_TAG = lazy_pattern(r"(?:\S++ )?[\w./-]++(?:\[(\d++)\](?::|(?P<bare> ))| (\d++) \S++ [-\[])")
 _MIN_PID_DIGITS = 3  # A shorter number, as in `worker[3] started`, may be an index.
+_BRACKETED_PID = lazy_pattern(rf" ?\[(\d{{{_MIN_PID_DIGITS},7}})\]:? ")
 # The system logs of supercomputers begin with an alert or `-`, the Unix time, the day and the node.
 # Example: `- 1741946400 2025.03.14 R02-M1 `.
 _MACHINE_PREFIX = lazy_pattern(r"\S++ \d{10} \d{4}\.\d\d\.\d\d (?P<node>\S++) ")
@@ -421,6 +422,14 @@ def process_in_tag(text: str, start: int = 0, *, has_header: bool) -> str:
     """Return the process id in a `syslog_tag`, or an empty string."""
     tag = syslog_tag(text, start, has_header=has_header)
     return tag[1] or tag[3] if tag else ""
+
+
+def process_in_brackets(logger: str, body: str) -> str:
+    """Return the number in `INFO [4101] ready` or `INFO app [4101] ready`, or an empty string."""
+    if len(logger) >= _MIN_PID_DIGITS and logger.isdecimal():
+        return logger
+    found = _BRACKETED_PID.match(body.removeprefix(logger))
+    return found[1] if found else ""
 
 
 def may_be_damaged(text: str) -> bool:

@@ -1,0 +1,96 @@
+"""Compares the text that follows the template of an entry.
+
+    n1 applies 1: PEXPIRE k 100ms        `{node} applies {index}: {entry}` captures `PEXPIRE` twice.
+    n2 applies 1: PEXPIRE k 200ms
+
+Nothing in such a line shows whether `100ms` is an argument or a latency. So no part of the text is trimmed. If only it
+differs, the user decides: by a template that captures it, or by one that skips it with `...`.
+"""
+
+import re
+from collections.abc import Callable
+from dataclasses import replace
+
+from dscheck.host.terminal import shell_command
+from dscheck.language.rules.template_patterns import END_MARK, SKIP
+from dscheck.traces.account import Cause
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, BY_ACTION, TEMPLATE, stated_key
+from dscheck.traces.events.stated_values import canonical_entry, text_of
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
+
+_ENTRY, _INDEX = stated_key("entry"), stated_key("index")
+_WHOLE_ENTRY = "{entry...}$"
+_FINAL_ENTRY = re.compile(r"\{entry(?:\.\.\.)?\}\Z")
+_SEPARATOR = re.compile(r"[:,;=]? ?")
+
+
+def with_rests_compared(acceptance: TraceFinding, trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
+    """Doubt an acceptance of stated entries that is lost if each has the rest of its line.
+
+    Text that `...` skips counts only if all entries are equal, as the verb `SET` is, so that no order could be wrong.
+    """
+    events = packed(trace.events)
+    if not events.with_other_fields([AFTER_ENTRY]).any():
+        return acceptance
+    others = events.column("other")
+    own = np.flatnonzero(events.map_rows(lambda row: _check_of(row.action) == acceptance.check, bool)).tolist()
+    entries = {at: canonical_entry(others[at][_ENTRY]) for at in own if others[at].get(_ENTRY) is not None}
+    indices = {text_of(others[at].get(_INDEX)) for at in own}
+    has_order = len(indices) > 1 or acceptance.counts.get("entries", 0) > 1
+    are_equal = has_order and len(set(entries.values())) == 1
+    cut = [at for at in own if AFTER_ENTRY in others[at]]
+    cut = [at for at in cut if are_equal or not others[at].get(TEMPLATE, "").endswith(SKIP)]
+    if not cut:
+        return acceptance
+    if any("…" in entry for entry in entries.values()):  # A short hash equals a whole one only if nothing follows it.
+        entries = dict.fromkeys(entries, "…")
+    for at in cut:
+        entries[at] = entries.get(at, "") + text_of(others[at][AFTER_ENTRY])
+    longer = [{**other, _ENTRY: entries[at]} if at in entries else other for at, other in enumerate(others)]
+    found = check(replace(trace, events=events.changed(other=longer)))
+    if found.outcome is TraceOutcome.ACCEPTED:
+        return acceptance
+    cited = {witness.place for witness in found.core}
+    example = next((event for event in events.events_at(cut) if event.place in cited), events[cut[0]])
+    return with_cut_entries(acceptance, found, _remedy(example, may_skip=not are_equal))
+
+
+def with_cut_entries(acceptance: TraceFinding, longer: TraceFinding, remedy: str) -> TraceFinding:
+    """Add the doubt to an acceptance, if the finding on the `longer` entries is none."""
+    if longer.outcome is TraceOutcome.ACCEPTED:
+        return acceptance
+    difference = longer.reason.partition("\n")[0].rstrip(".")
+    seen = f"The replicas agree only without the text after the template. With it: {difference}."
+    place = longer.core[0].place if longer.core else None
+    doubt = named_doubt(DoubtName.TEXT_AFTER_ENTRY, FindingKind.PART_OF_AN_ENTRY, Cause.AMBIGUOUS, seen, remedy, place)
+    return with_doubts(acceptance, doubt)
+
+
+def _check_of(action: str | None) -> str | None:
+    return BY_ACTION[action].check if action in BY_ACTION else None
+
+
+def _remedy(event: Event, *, may_skip: bool) -> str:
+    """Show the template that captures the rest of an event's line, and the one that skips it."""
+    template = event.other.get(TEMPLATE)
+    if template is None:
+        return f"To compare that text, write a template that ends in `{_WHOLE_ENTRY}`."
+    if template.endswith(END_MARK):
+        return "If the indented lines belong to the entry, that is the bug."
+    meaning = BY_ACTION[str(event.action)].name
+    template = template.removesuffix(SKIP).rstrip()
+    if _FINAL_ENTRY.search(template):
+        capturing = _FINAL_ENTRY.sub(_WHOLE_ENTRY, template)
+    else:
+        separator = _SEPARATOR.match(text_of(event.other[AFTER_ENTRY]))
+        capturing = template + ((separator and separator[0]) or " ") + _WHOLE_ENTRY
+    remedy = f"To compare it, write {shell_command(['--word', f'{capturing}={meaning}'])}."
+    if may_skip:
+        remedy += f" To skip it, write {shell_command(['--word', f'{template} {SKIP}={meaning}'])}."
+    return remedy
