@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from dscheck.base.limits import OutOfMemory, OutOfTime
+from dscheck.report.formats import render_report
 from dscheck.verification.inputs.limits import VerificationLimits
 
 OVERLAP = [("a", True), ("b", True), ("a", False), ("b", False)]
@@ -100,6 +101,7 @@ def test_limit_gives_an_unknown_result_unless_the_verdict_is_known(route, cause,
     assert verify().exit_code() == complete
     reports = list(stopped_reports(verify, cause, monkeypatch))
     assert reports[0].exit_code() == 3
+    assert "not decided" in render_report(reports[0], "html")
     for report in reports:
         assert report.exit_code() in (3, complete)
         causes = {finding.cause for result in report.traces for finding in result.findings}

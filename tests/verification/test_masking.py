@@ -125,8 +125,8 @@ def test_other_text_is_not_masked(text):
     assert masked(text, VerifyOptions()) == text
 
 
-def test_sentence_around_a_secret_stays():
-    text = "The line is `login password=hunter2`. Pass --gaps."
+@pytest.mark.parametrize("text", ["The line is `login password=hunter2`. Pass --gaps.", "{'pwd': 'hunter2… | {'a': 1}"])
+def test_text_around_a_secret_stays(text):
     assert masked(text, VerifyOptions()) == text.replace("hunter2", "***")
 
 
@@ -178,6 +178,11 @@ def test_no_format_has_a_secret(case):
     assert report.exit_code() == code
     for form, text in outputs(report):
         assert_no_secret(text, form)
+
+
+def test_short_capture_is_masked():
+    rules = 'event login = "{node} acquired password={pw}"\nrule own: forall a in login: a.pw == ""'
+    assert "guest" not in str(verified(prose("password=guest"), rules=rules))
 
 
 def test_assertion_has_no_secret():

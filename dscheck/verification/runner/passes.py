@@ -21,6 +21,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport
 from dscheck.verification.deciding import reviews
 from dscheck.verification.deciding.drawing.diagrams import with_true_titles
+from dscheck.verification.inputs.limits import VerificationLimits
 from dscheck.verification.inputs.supervision import spec_errors
 from dscheck.verification.runner.cached_tests import needs_true_times, with_true_times
 from dscheck.verification.runner.one_pass import verify_in_one_pass
@@ -45,6 +46,10 @@ class Call:
     options: VerifyOptions
     observer: Observer
     start_time: float
+
+    def limits(self) -> VerificationLimits:
+        """Return the limits for work between the passes, with the time that is left."""
+        return VerificationLimits(with_time_left(self.options, self.start_time).timeout, self.options.max_memory)
 
 
 def verify_as_bound(

@@ -32,6 +32,7 @@ from dscheck.report.text.run_ending import CYCLE_IS_FAIR, REPEATS, STOPS_BECAUSE
 from dscheck.results.blame import cause_reasons
 from dscheck.results.counterexample import Counterexample, Reason
 from dscheck.results.verdict import EXIT_INTERRUPTED, Report
+from dscheck.traces.account import Cause
 from dscheck.traces.verdict import TraceReport
 
 _INTERRUPTED = "<strong>Interrupted: this report is incomplete.</strong>\n"
@@ -77,7 +78,8 @@ def _page_of_traces(report: TraceReport) -> str:
     try:
         figures = figures_of(report)
     except NothingToDraw:
-        if not any(trace.templates for trace in report.traces):
+        is_stopped = any(one.cause is Cause.UNFINISHED for trace in report.traces for one in trace.findings)
+        if not (is_stopped or any(trace.templates for trace in report.traces)):
             raise
         return page_without_diagrams(preface(0), report.version, interrupted=interrupted)
     if len(figures) == 1 and not (figures[0].timelines or figures[0].cycle):

@@ -16,7 +16,7 @@ _KEYWORDS = (
     *("xox", "sk-", "sk_", "akia"),
 )
 _ASSIGNS = r"""(?:\\*["'])?[ \t]*+(?:=>|:=|=(?!=)|:)[ \t]*+"""
-_QUOTED = r"""b?(?P<quote>\\*["'])(?P<quoted>(?:(?!(?P=quote))(?>\\.|.)){0,2000}?)(?:(?P=quote)|…\W*$|$)"""
+_QUOTED = r"""b?(?P<quote>\\*["'])(?P<quoted>(?:(?!(?P=quote))(?>\\.|.)){0,2000}?)(?:(?P=quote)|…\W*$|(?<! )…\s|$)"""
 # A comma or the like ends a value only if another pair, or nothing, follows.
 _WORD = r"""(?:\\*["'])?(?P<word>(?:[^\s,;&]|[,;&](?=\w++(?![=:])))++)"""
 _VALUE = rf"(?:{_QUOTED}|{_WORD})"

@@ -13,7 +13,8 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.verification.explaining.masking.forms import CUT, MASK, Secret, secrets_in
 from dscheck.verification.explaining.masking.statements import Statements
 
-_MIN_LENGTH = 6  # A shorter value occurs by chance, so it is masked only where its form shows that it is a secret.
+_MIN_LENGTH = 4  # A shorter value occurs by chance, so it is masked only where its form shows that it is a secret.
+_MIN_DISTINCTIVE = 6  # A shorter one is masked only where a value stands.
 _MIN_FRAGMENT = 3
 _MAX_FRAGMENT = 300
 _BEFORE_VALUE = ("=", "= ", ",", "'", '"')
@@ -119,7 +120,7 @@ class Masker:
             for value in self._by_beginning.get(text[start : start + _MIN_LENGTH], ()):
                 end = start + len(value)
                 is_whole = text.startswith(value, start) and not text[end : end + 1].isalnum()
-                is_plain = value.isalpha() or value.isdecimal()
+                is_plain = value.isalpha() or value.isdecimal() or len(value) < _MIN_DISTINCTIVE
                 if is_whole and (not is_plain or not start or text.endswith(_BEFORE_VALUE, 0, start)):
                     yield start, end
 
@@ -133,7 +134,7 @@ class Masker:
             start, after = cut.start(1), cut[1][:_MAX_FRAGMENT]
             if length := _overlap(after[::-1], self._sorted_backwards):
                 yield start, start + length
-            is_cut_again = text.startswith(CUT, cut.end()) and len(after) >= _MIN_LENGTH
+            is_cut_again = text.startswith(CUT, cut.end()) and len(after) >= _MIN_DISTINCTIVE
             if is_cut_again and any(after in value for value in self._sorted):
                 yield start, cut.end()
 
