@@ -211,7 +211,7 @@ def test_a_weaker_level_does_not_claim_strictness_from_coarse_timestamps(verify)
         invocation = event(node, f"2024-03-05 10:00:0{start}Z", kind="invoke", f="txn", value=[step])
         return [invocation, invocation | {"kind": "ok", "ts": f"2024-03-05 10:00:0{end}Z"}]
 
-    events = [*timed("b", ["r", "x", None], 2, 3), *timed("a", ["w", "x", 1], 1, 2)]
+    events = [*timed("b", ["r", "x", None], 2, 3), *timed("a", ["w", "x", 1], 1, 2), *timed("c", ["r", "x", 1], 5, 6)]
     finding = verify("isolation", {}, events, isolation="serializable")
     assert (finding.outcome.value, finding.data["levels"]["strict-serializable"]) == ("accepted", None)
 
