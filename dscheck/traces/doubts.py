@@ -56,6 +56,15 @@ def concluded(finding: TraceFinding, assumed: Collection[str], *, strict: bool) 
     return assuming(replace(finding, doubts=()), *map(_as_assumption, finding.doubts))
 
 
+def with_vacuity_as_warnings(finding: TraceFinding, assumed: Collection[str]) -> TraceFinding:
+    """Turn the doubts that nothing could have failed into warnings, for a run whose series may still test that."""
+    vacuous = tuple(doubt for doubt in finding.doubts if doubt.cause is Cause.VACUOUS and doubt.name not in assumed)
+    if not vacuous:
+        return finding
+    others = tuple(doubt for doubt in finding.doubts if doubt not in vacuous)
+    return replace(finding, doubts=others, warnings=(*finding.warnings, *vacuous))
+
+
 def _as_assumption(doubt: Omission) -> Assumption:
     fact = DOUBT_NAMES[doubt.name].fact
     return Assumption(AssumptionKind.READING, f"By --assume {doubt.name}, {fact}. {doubt.reason}")

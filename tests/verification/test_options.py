@@ -203,7 +203,8 @@ def in_run_file(case):
         config = read_config(write_run_file(Path(), verify=case.arguments or "--context 1"), (), verifier)
     except UserError:
         return False
-    return verifier.answer(config, Path(), VerifyRequest(), None).verdict.outcome is RunOutcome.ACCEPTED
+    verdict = verifier.answer(config, Path(), VerifyRequest(), None).verdict
+    return verdict.outcome is RunOutcome.ACCEPTED and not verdict.doubts
 
 
 def after_convert(case):

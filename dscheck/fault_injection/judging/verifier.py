@@ -59,6 +59,7 @@ from dscheck.verification.runner.verification import verify
 
 _ORDER_OPTIONS = ("--order", "total", "--skew", "0")  # One socket orders the lines, and one clock dates them.
 _CHECKS_OF_EVENTS = frozenset(check.name for check in CHECKS if not check.of_history)
+_RUN_LONGER = "Let the run last longer, or add --assume {} to `verify`."
 _OUTCOMES = {
     TraceOutcome.ACCEPTED: RunOutcome.ACCEPTED,
     TraceOutcome.REJECTED: RunOutcome.FAILED,
@@ -228,7 +229,7 @@ class Verifier:
         return replace(verification, violations=tuple(dated), fault_lines=lines[:-1], is_unread=unread)
 
     def _report(self, arguments: Sequence[str], seconds: float | None) -> TraceReport:
-        options = self._parse(arguments[1:])
+        options = replace(self._parse(arguments[1:]), is_one_of_series=True)
         if seconds is not None:
             options = replace(options, timeout=min(seconds, options.timeout or seconds))
         report = verify(arguments[:1], options)
@@ -246,11 +247,13 @@ def _verdict(report: TraceReport, arguments: tuple[str, ...]) -> RunVerdict:
         problem = "" if report.outcome is TraceOutcome.REJECTED else _reason_of_unknown(report)
         return RunVerdict(_OUTCOMES[report.outcome], problem, verification=report, verify=arguments)
     caveats = caveats_of_passes(report)
+    doubts = (f"{one.check} ({warning.name})" for one in _findings(report) for warning in one.warnings if warning.name)
     return RunVerdict(
         RunOutcome.ACCEPTED,
         verify=arguments,
         warnings=tuple(caveat.text.removeprefix(WARNING) for caveat in caveats if caveat.is_warning),
         assumptions=tuple(caveat.text for caveat in caveats if not caveat.is_warning),
+        doubts=tuple(dict.fromkeys(doubts)),
     )
 
 
@@ -292,7 +295,7 @@ def _without_advice_to_finish(finding: TraceFinding) -> TraceFinding:
         return finding
     assumptions = tuple(text for text in finding.assumptions if text != STOPPED_WHILE_BUSY)
     warnings = (
-        replace(one, remedy="Let the run last longer.") if one.kind == FindingKind.ALL_EXCUSED else one
+        replace(one, remedy=_RUN_LONGER.format(one.name)) if one.kind == FindingKind.ALL_EXCUSED else one
         for one in finding.warnings
     )
     reason = finding.reason if assumptions else finding.unconditional or finding.reason

@@ -38,6 +38,8 @@ def outcome_of(report: RunReport, faults: FaultSettings) -> tuple[RowOutcome, st
         if rules := dict.fromkeys(rule for run in report.abandoned for rule in run.violated_rules):
             reason += f"; violated so far: {', '.join(rules)}"
         return RowOutcome.UNKNOWN, reason
+    if report.coverage.doubts:
+        return RowOutcome.UNKNOWN, f"no run has tested {', '.join(report.coverage.doubts)}"
     return RowOutcome.ACCEPTED, ""
 
 
@@ -49,7 +51,7 @@ def is_idle(report: RunReport, minimum: int = _IDLE_FAULTS) -> bool:
 
 def notes_of(report: RunReport, outcome: RowOutcome) -> tuple[str, ...]:
     """Return what weakens an accepted row, or the advice on a row that is unknown or was not run."""
-    if outcome is not RowOutcome.ACCEPTED and outcome is not RowOutcome.NO_EFFECT:
+    if outcome not in (RowOutcome.ACCEPTED, RowOutcome.NO_EFFECT) and not report.coverage.doubts:
         worst = report.worst_run
         return worst.verdict.notes if worst and outcome is not RowOutcome.FAILED else ()
     warnings = dict.fromkeys(text for run in report.runs for text in run.verdict.warnings)

@@ -30,7 +30,7 @@ _KINDS: dict[RunOutcome, FindingKind] = {
 def runs_as_junit(report: RunReport) -> str:
     """Return the XML document.
 
-    If some runs did not finish, or no fault had an effect, CI must not see only passes. So an extra test case,
+    If some runs did not finish, or together they tested too little, CI must not see only passes. So an extra test case,
     `all runs`, is then reported as an error.
     """
     notes = [f"{label}: {text}" for label, text in coverage_lines(report)]
@@ -51,7 +51,7 @@ def _findings(report: RunReport) -> Iterator[Finding]:
             seconds=run.seconds,
             assumptions=(*(f"warning: {text}" for text in verdict.warnings), *verdict.assumptions),
         )
-    is_untested = report.worst_run is None and not report.coverage.is_tested
+    is_untested = report.worst_run is None and not report.coverage.is_sufficient
     if report.interrupted or not report.is_complete or is_untested:
         message = summary_of_runs(report) if is_untested else f"{len(report.runs)} of {report.planned} runs have ended"
         yield Finding(report.file, "all runs", "unknown", "run", message, details=ending_as_text(report))

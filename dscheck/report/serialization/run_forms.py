@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import Annotated
 
 from dscheck.report.serialization.forms import FORMAT, Form
-from dscheck.run_results.runs import RunOutcome, RunReport, RunResult, RunVerdict
+from dscheck.run_results.runs import Coverage, RunOutcome, RunReport, RunResult, RunVerdict
 from dscheck.run_results.survival import SurvivalReport
 
 FORMS: Mapping[type, Form] = {
@@ -15,5 +15,6 @@ FORMS: Mapping[type, Form] = {
     ),
     SurvivalReport: Form(keys={"version": "dscheck"}, kinds=FORMAT, write=lambda _, __: {"format": 1}),
     RunResult: Form(inlined="verdict"),
-    RunVerdict: Form(absent="verification", hidden="problem_kind"),
+    Coverage: Form(absent="doubts"),
+    RunVerdict: Form(absent="verification doubts", hidden="problem_kind"),
 }
