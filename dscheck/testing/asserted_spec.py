@@ -7,6 +7,7 @@ Each kind of name is decided by the code of the corresponding command:
     a block, or a query in it       `dscheck check --check BLOCK`
 """
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import fields, replace
 from os import PathLike, fspath
@@ -50,6 +51,7 @@ from dscheck.testing.strictness import is_strict, report_warning
 from dscheck.testing.unclear_calls import require_unambiguous, settable_names
 
 _ASSERTING_CLAIMS = frozenset({"expect", "forall", "solve"})  # The others only compute something.
+_ADVISED_SETTING = re.compile(r"`(only|\w+\.[\w.]+) = (\{[\w, ]*\}|\d+)`")  # `only = {a, b}`, `faults.crash = 0`
 _Query = tuple[syntax.Timing, syntax.Query]
 
 
@@ -349,7 +351,19 @@ class AssertedSpec:
             with_keywords_in(result, "reason", "notes", constants="settings"), warnings=warnings, replay=""
         )
         text = result_as_text(file, result, TextOptions(full_runs=True))
+        if isinstance(result, CheckResult) and result.doubt and not self._named:
+            text = "\n\n".join((text.rstrip(), *_advice_for_call(result))).rstrip()
         raise AssertionError(f"{with_keywords(headline, 'settings')}\n\n{text}")
+
+
+def _advice_for_call(result: CheckResult) -> Iterator[str]:
+    """Restate as arguments the settings that the doubts advise, since an assertion ignores the spec's checks."""
+    advice = " ".join(f"{one.text} {one.detail}" for one in result.warnings if one.kind == "doubt")
+    for key, value in dict.fromkeys(_ADVISED_SETTING.findall(advice)):
+        if key != "only":
+            yield f'In this call, `{key} = {value}` is settings={{"{key}": {value}}}.'
+        elif names := ", ".join(f'"{name.strip()}"' for name in value.strip("{}").split(",") if name):
+            yield f"In this call, `only = {value}` is assert_holds(spec, {names})."
 
 
 def _with_plain_booleans(checked: CheckedSpec, settings: Mapping[str, str]) -> dict[str, str]:

@@ -9,10 +9,17 @@ from dscheck.fault_injection.series import Series, SeriesOptions
 from dscheck.report.text.runs_as_text import coverage_lines, runs_as_text
 from dscheck.run_results.runs import RunOutcome
 from dscheck.testing.assumption_log import log_assumptions
+from dscheck.testing.strictness import is_strict
 
 
 def assert_runs(
-    file: str | PathLike[str], runs: int = 10, seed: int = 1, timeout: float | None = None, jobs: int = 1
+    file: str | PathLike[str],
+    runs: int = 10,
+    seed: int = 1,
+    timeout: float | None = None,
+    jobs: int = 1,
+    *,
+    strict: bool | None = None,
 ) -> None:
     """Start a program, inject faults and verify its log, as `dscheck run` does. Assert that all runs are accepted.
 
@@ -24,6 +31,7 @@ def assert_runs(
         seed: the seed of the first run's faults. Each further run adds 1.
         timeout: time limit in seconds for all runs. Reaching it fails the assertion.
         jobs: the number of simultaneous runs. Above 1, each has a private network.
+        strict: fail on a warning too. The default is the setting of pytest or `pyproject.toml`.
 
     Raises:
         AssertionError: a run has failed or is unknown, or the file is invalid. The message is the command's report.
@@ -42,5 +50,7 @@ def assert_runs(
     if report.outcome is not RunOutcome.ACCEPTED:
         raise AssertionError(runs_as_text(report).rstrip())
     warnings = dict.fromkeys(text for run in report.runs for text in run.verdict.warnings)
+    if warnings and is_strict(strict):
+        raise AssertionError(f"a warning fails a strict test\n\n{runs_as_text(report).rstrip()}")
     coverage = (f"{label}: {text}" for label, text in coverage_lines(report))
     log_assumptions([*warnings, *report.assumptions, *coverage])

@@ -158,6 +158,15 @@ def test_unknown_run_does_not_stop_the_repetition_but_a_failure_does(tmp_path):
 
 
 @pytest.mark.second_tier
+def test_warning_fails_a_strict_assertion(tmp_path, monkeypatch):
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    answer = "until grep -q 'test is over' ../run.log; do sleep 0.05; done; echo gets 1"
+    slow = node(f"echo asks for 1; echo ready; {answer}; {IDLE}")
+    with pytest.raises(AssertionError, match=r"(?s)strict.*`rest`"):
+        dscheck.assert_runs(write_run_file(tmp_path, **slow, rest="1s", faults=NO_FAULTS), runs=1, strict=True)
+
+
+@pytest.mark.second_tier
 def test_slow_program_is_accepted_with_advice(tmp_path):
     answer = "until grep -q 'test is over' ../run.log; do sleep 0.05; done; echo gets 1"
     run = one_run(tmp_path, **node(f"echo asks for 1; echo ready; {answer}; {IDLE}"), rest="1s", faults=NO_FAULTS)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -18,7 +19,7 @@ from dscheck.testing.pytest_support.expected_trace import (
     rejection_notes,
 )
 from dscheck.testing.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
-from dscheck.testing.pytest_support.selection import sidecar_of
+from dscheck.testing.pytest_support.selection import SIDECAR, has_suffix, sidecar_of
 from dscheck.testing.pytest_support.settings import record_assumptions
 from dscheck.testing.pytest_support.trace_detection import has_nothing_to_check
 from dscheck.testing.strictness import is_strict
@@ -92,7 +93,15 @@ class TraceItem(CheckItem):
             command = self.expected.command(is_one_run=not report.apart)
             text = traces_as_text(with_advice_spelled(report, as_sidecar_table))
             advice = f"  next  {command}"
-            if report.outcome is TraceOutcome.UNKNOWN and not sidecar_of(self.path).exists():
+            sidecar = self.path if has_suffix(self.path, SIDECAR) else sidecar_of(self.path)
+            doubts = (doubt for trace in report.traces for finding in trace.findings for doubt in finding.doubts)
+            if names := sorted({doubt.name for doubt in doubts}):
+                assumed = json.dumps([*self.expected.question.assumed, *names])
+                advice += (
+                    f"\n        Options for this test go in {display_path(sidecar)}, with `_` for `-`."
+                    f"\n        To state that the doubts are unfounded, write assume = {assumed} there."
+                )
+            elif report.outcome is TraceOutcome.UNKNOWN and not sidecar_of(self.path).exists():
                 advice += (
                     f"\n        Options for this test go in {display_path(sidecar_of(self.path))}, as in "
                     'checks = ["mutual-exclusion"].'
