@@ -364,7 +364,7 @@ class TraceChecks:
                 self._expected[finding.check] = finding.reason
                 self._note(f"{finding.check} had nothing to check in some run: {finding.reason.partition('. ')[0]}.")
             elif finding.outcome is TraceOutcome.UNKNOWN:
-                unknown = f"{finding.check} is undecided: {without_details(finding.reason)}"
+                unknown = with_keywords(f"{finding.check} is undecided: {without_details(finding.reason)}", "settings")
         has_applied = any(finding.outcome is not TraceOutcome.NOT_ASKED for finding in result.findings)
         return Verdict(unknown=unknown, doubt=doubt, examined=has_applied and unknown is None)
 
