@@ -559,7 +559,6 @@ def _validate_steps(
         *assumptions,
         counts=finding.counts,
         data=data,
-        warnings=finding.warnings,
         doubts=finding.doubts,
     )
 

@@ -24,6 +24,14 @@ class DoubtName(Enum):
         return self.option or f"--assume {self.text}"
 
     # Clocks and messages
+    STANDING_CLOCK = "standing-clock", "the clock counts only some events, as a version vector does", "--ticks some"
+    PRINTED_LATE = "printed-late", "threads print their lines some time after they tick the clock"
+    UNLOGGED_MESSAGES = "unlogged-messages", "the log lacks some sends or receives", "--gaps"
+    CLOCK_READ_AGAIN = "clock-read-again", "a sender reads its clock again for the log"
+    OWN_MESSAGES = "own-messages", "a node may receive its own messages"
+    UNCOMPARED_RECEIVES = "uncompared-receives", "these receives need not be compared with their sends"
+    UNREAD_CLOCK = "unread-clock", "the unread values are not the clocks of their nodes"
+    NAMED_EVENTS = "named-events", "the events with these names need no check"
 
     # Locks and leaders
     SHARED_NODE = "shared-node", "no node stands for several threads or processes that compete", "--field node=KEY"
@@ -50,8 +58,17 @@ class DoubtName(Enum):
 
     # Rules
     UNCAUGHT_EXCEPTION = "uncaught-exception", "the rules on levels need not see a traceback", "--skip-unmatched"
+    MISSPELLING = "misspelling", "the rule file is spelt as intended"
+    ABSENT_FIELD = "absent-field", "no event of this run needs that field"
+    UNTESTED_END = "untested-end", "this run need not test the rule"
+    NODE_NAMES = "node-names", "the similar names belong to different nodes"
+    WHOLE_SECONDS = "whole-seconds", "the times in whole seconds are exact"
 
     # Conformance with a spec
+    NOTHING_MEASURED = "nothing-measured", "this run need not test a duration"
+    SLOW_BOOT = "slow-boot", "a node may take over a minute to boot"
+    LATE_CRASH_LINE = "late-crash-line", "a crash may be logged over a minute late"
+    UNSEEN_WAIT = "unseen-wait", "no node is left waiting without a line that shows it"
 
 
 DOUBT_NAMES = {name.text: name for name in DoubtName}

@@ -34,7 +34,8 @@ def named_doubt(
         place: the first line concerned.
     """
     if not name.option:
-        remedy = f"{remedy} If {name.fact}, pass {name.statement}."
+        gap = "\n" if "\n" in remedy else " "  # It may end with a line to copy.
+        remedy = f"{remedy}{gap}If {name.fact}, pass {name.statement}."
     return Omission(kind, seen, remedy, cause, place, name.text)
 
 

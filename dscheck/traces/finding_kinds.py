@@ -133,6 +133,7 @@ class FindingKind(StrEnum):
     ABSENT_FIELD = "absent field"
     ALL_EXCUSED = "all excused"  # a rule holds only because the run was cut short
     ALL_EXEMPT = "all exempt"
+    MISSPELT_VALUE = "misspelt value"
     NODE_NAMES = "node names"
     RULE = "rule"
     TOO_MUCH_WORK = "too much work"
@@ -183,4 +184,3 @@ class FindingKind(StrEnum):
     UNPARSED_LINES = "unparsed lines"
     UNREAD_ID = "unread id"
     UNREAD_CLOCK = "unread clock"
-    UNUSED_CONSTANT = "unused constant"

@@ -130,7 +130,7 @@ def test_message_that_a_logged_sender_cannot_send_is_rejected(verify):
 
 
 @pytest.mark.parametrize(
-    ("events", "options", "warns"),
+    ("events", "options", "is_doubted"),
     [
         ("", {}, True),
         ("inside", {}, True),
@@ -144,11 +144,11 @@ def test_message_that_a_logged_sender_cannot_send_is_rejected(verify):
         ("mode", {}, False),
     ],
 )
-def test_finished_warns_if_no_declaration_shows_a_request(verify, events, options, warns):
+def test_finished_is_doubted_if_no_declaration_shows_a_request(verify, events, options, is_doubted):
     log = "1 does request; 1 > Request > 2; 1 does enter; 1 does leave"
     options = {"finished": True, "constants": {"N": 2}, **options}
     finding = verify("ricart_agrawala", log, f"does_enter does_leave {events}", **options)
-    assert (finding.outcome, bool(finding.warnings)) == ("accepted", warns)
+    assert (finding.outcome, bool(finding.doubts)) == ("unknown" if is_doubted else "accepted", is_doubted)
 
 
 ASKED = "Coordinator sends Prepare to rm1; Coordinator sends Prepare to rm2"
@@ -156,7 +156,7 @@ VOTED = f"{ASKED}; Coordinator got Vote from rm1; Coordinator got Vote from rm2"
 
 
 @pytest.mark.parametrize(
-    ("spec", "log", "warns"),
+    ("spec", "log", "is_doubted"),
     [
         ("two_phase_commit", ASKED, True),
         ("two_phase_commit", VOTED, True),
@@ -166,9 +166,9 @@ VOTED = f"{ASKED}; Coordinator got Vote from rm1; Coordinator got Vote from rm2"
         ("centralized_lock", f"{GRANTED}; Server got Release from c1", False),
     ],
 )
-def test_finished_warns_if_a_process_without_a_log_may_await_a_step(verify, spec, log, warns):
+def test_finished_is_doubted_if_a_process_without_a_log_may_await_a_step(verify, spec, log, is_doubted):
     finding = verify(spec, log, finished=True)
-    assert (finding.outcome, bool(finding.warnings)) == ("accepted", warns)
+    assert (finding.outcome, bool(finding.doubts)) == ("unknown" if is_doubted else "accepted", is_doubted)
 
 
 @pytest.mark.parametrize(
@@ -183,8 +183,8 @@ def test_general_line_of_deliveries_is_awaited_only_from_processes_with_a_log(ve
     assert "was never delivered" in finding.reason
 
 
-def test_finished_warns_of_an_undecided_coordinator_by_its_sends_alone(verify):
-    assert verify("two_phase_commit", VOTED, finished=True, sends_only=True).warnings
+def test_finished_doubts_an_undecided_coordinator_by_its_sends_alone(verify):
+    assert verify("two_phase_commit", VOTED, finished=True, sends_only=True).doubts
 
 
 @pytest.mark.parametrize(("omits_steps", "expected"), [(True, {"Client"}), (False, set())])

@@ -286,8 +286,8 @@ UNSEEN_WAITS = {
 
 
 @pytest.mark.parametrize(("events", "log", "options", "outcome"), UNSEEN_WAITS.values(), ids=UNSEEN_WAITS)
-def test_wait_that_would_leave_no_line_is_unknown_if_strict(verify, events, log, options, outcome):
-    finding = conformance(verify(events, log, strict=True, **options))
+def test_wait_that_would_leave_no_line_is_unknown(verify, events, log, options, outcome):
+    finding = conformance(verify(events, log, **options))
     assert finding.outcome == outcome, finding.reason
     assert ("cannot see" in finding.reason) == (outcome == "unknown")
 

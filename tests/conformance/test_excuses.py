@@ -48,11 +48,11 @@ UP = 'event up = "ready" as "observes=true"\n'
 
 
 def result(finding) -> str:
-    return finding.warnings[0].kind if finding.warnings else finding.outcome
+    return finding.doubts[0].kind if finding.doubts else finding.outcome
 
 
 @pytest.mark.parametrize(("time", "expected"), tiered([(55_000, "accepted"), default(70_000, "long excuse")]))
-def test_boot_of_over_a_minute_warns(tmp_path, time, expected):
+def test_boot_of_over_a_minute_is_doubted(tmp_path, time, expected):
     logs = {"monitor": f"0 ready, {time} is lost, {time + 400} is back", "worker0": "0 ready, 900000 idles"}
     assert result(of_files(tmp_path, PULSE, LOST + OTHERS, logs)) == expected
 

@@ -175,11 +175,11 @@ OBSERVED = f'{BLIND}event trust = "trusts" as "observes=true vars.suspects=false
         ]
     ),
 )
-def test_acceptance_lists_measured_durations_or_warns(spec, events, logs, measured, tmp_path):
+def test_acceptance_needs_a_measured_duration(spec, events, logs, measured, tmp_path):
     finding = of_files(tmp_path, spec, events, logs)
-    assert finding.outcome == "accepted"
+    assert finding.outcome == ("accepted" if measured else "unknown")
     assert {name for name, result in finding.data["durations"]["measured"].items() if result} == measured
-    assert bool(finding.warnings) == (not measured)
+    assert bool(finding.doubts) == (not measured)
 
 
 @pytest.mark.second_tier

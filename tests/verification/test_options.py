@@ -83,13 +83,13 @@ OVERLAP = [(1, "grabs"), (2, "grabs"), (1, "frees"), (2, "frees")]
 SENTENCES = [f"worker {node} {verb} the printer" for node, verb in OVERLAP]
 NAMES = records(*((str(node), verb) for node, verb in OVERLAP), keys="node action")
 TEMPLATES = {"worker {node} grabs": "acquire", "worker {node} frees": "release"}
+ONE_LEADER = {"worker {node} leads term {term}": "leader", "worker {node} follows term {term}": "follower"}
 FILES = {
     "lines.dsc": "rule some: count(e in lines) > 0\n",
     "events.dsc": 'event line = "m0"\nrule some: count(e in line) > 0\n',
     "declared.dsc": 'event wins = "{node} wins term {t}" as "role=leader term={t}"\n',
     "header.map": "header.order = total\n",
     "lamp.dsc": "protocol Lamp\nprocess x:\n    var lit: bool = false\n    action toggle:\n        lit = not lit\n",
-    "limit.dsc": "const LIMIT = 0\nrule some: count(e in lines) > LIMIT\n",
     "never.dsc": 'event grabs = "grabs"\nrule never: count(e in grabs) == 0\n',
 }
 
@@ -147,10 +147,10 @@ CASES = {
     "--could-precede": Case([], "--could-precede y#1 x#1", {"could_precede": ("y#1", "x#1")}),
     "--finished": Case([], "--finished", {"finished": True}),
     "--durations": Case([], "--durations", {"durations": True}),
-    "--strict": Case(
-        [],
-        "--rules limit.dsc --set OTHER=1 --strict",  # An unused constant is a warning.
-        {"rules": "limit.dsc", "constants": {"OTHER": 1}, "strict": True},
+    "--strict": Case(  # A single leader is a warning.
+        ["worker 1 leads term 1", "worker 2 follows term 1"],
+        f"{words(ONE_LEADER)[0]} --strict",
+        {"words": ONE_LEADER, "strict": True},
     ),
 }
 QUICK = ("--delivery", "--ticks", "--lease", "--model", "--word", "--word with names", "--field")

@@ -22,8 +22,9 @@ from dscheck.conformance.search import ConformanceSearch, Explanation, SearchLim
 from dscheck.model_checking.engines.recordable_steps import Process
 from dscheck.model_checking.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.event import Place
-from dscheck.traces.finding import PRESUMED_DOWN, TraceFinding, TraceOutcome, assuming, unconfirmed, warned
+from dscheck.traces.finding import PRESUMED_DOWN, TraceFinding, TraceOutcome, assuming, unconfirmed
 from dscheck.traces.finding_kinds import FindingKind
 
 
@@ -159,7 +160,7 @@ class EndCheck:
             logged = {step.actor[0] for step in self._grouped.steps.values() if step.actor}
             waits = list(unseen_waits(steps, self._settling, state, self._waived))
             waits += unlogged_waits(steps, self._search.moves.matcher.text, self._settling, state, logged)
-            return warned(replace(accepted, data={**accepted.data, FINAL: True}), *waits)
+            return with_doubts(replace(accepted, data={**accepted.data, FINAL: True}), *waits)
         self._presumed = self._processes_named(accepted.data.get(PRESUMED_DOWN, ()))
         try:
             settles = self._settling.settles(end.configuration, self._presumed)

@@ -13,7 +13,7 @@ class Ending:
 
     Attributes:
         is_finished: the run came to rest, so an invalid end rejects it. Otherwise that only adds a note.
-        waived: the rules that the user has hidden, so that a wait after them needs no warning.
+        waived: the rules that the user has hidden, so that a wait after them raises no doubt.
     """
 
     is_finished: bool

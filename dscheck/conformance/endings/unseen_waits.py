@@ -1,4 +1,4 @@
-"""Warns if `--finished` could not have seen a node that waits forever.
+"""Doubts an acceptance if `--finished` could not have seen a node that waits forever.
 
 If only entering and leaving are declared, a node whose request is never granted looks like one that made none.
 If only a coordinator has a log, managers that wait for its decision look like managers that have voted no.
@@ -13,12 +13,15 @@ from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.layout import State
+from dscheck.traces.account import Cause
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt
 from dscheck.traces.finding import Omission
 from dscheck.traces.finding_kinds import FindingKind
 
 
 def unseen_waits(steps: Steps, settling: Settling, end: State, waived: Collection[int]) -> Iterator[Omission]:
-    """Yield a warning for each action that would make `final` false in a valid end, and leave no event.
+    """Yield a doubt for each action that would make `final` false in a valid end, and leave no event.
 
     Args:
         waived: the rules that the user has hidden.
@@ -31,22 +34,22 @@ def unseen_waits(steps: Steps, settling: Settling, end: State, waived: Collectio
         remedy = f"Declare its line as `action={name}`"
         if messages := sorted(kinds_sent(steps.system)[at]):
             remedy += f", or the sends or deliveries of `{messages[0]}`"
-        yield Omission(
-            FindingKind.UNSEEN_WAIT, reason, f"{remedy}. To leave such waits unchecked, pass --hidden {name}."
-        )
+        yield _doubt(reason, f"{remedy}. To leave such waits unchecked, pass --hidden {name}.")
 
 
 def unlogged_waits(
     steps: Steps, text: SpecText, settling: Settling, end: State, logged: Collection[str]
 ) -> Iterator[Omission]:
-    """Yield a warning if `final` concerns none of the `logged` process sets, and one of them has a step left."""
+    """Yield a doubt if `final` concerns none of the `logged` process sets, and one of them has a step left."""
     processes = _processes_of_final(steps, settling)
     if processes and processes.isdisjoint(logged) and (due := _due_step(steps, text, end, logged)):
         names = " or ".join(sorted(processes))
         reason = f"The log may end before {due}. No event is of {names}, so --finished cannot see who waits for it."
-        yield Omission(
-            FindingKind.UNSEEN_WAIT, reason, f"Include the logs of {names}, or declare the line of that step."
-        )
+        yield _doubt(reason, f"Include the logs of {names}, or declare the line of that step.")
+
+
+def _doubt(seen: str, remedy: str) -> Omission:
+    return named_doubt(DoubtName.UNSEEN_WAIT, FindingKind.UNSEEN_WAIT, Cause.VACUOUS, seen, remedy)
 
 
 def _processes_of_final(steps: Steps, settling: Settling) -> set[str]:

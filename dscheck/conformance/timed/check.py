@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from dscheck.conformance.rejections.findings import NAME
 from dscheck.conformance.search import SearchResult
-from dscheck.conformance.timed.coarse_times import with_coarse_warning
+from dscheck.conformance.timed.coarse_times import with_coarse_doubt
 from dscheck.conformance.timed.excuse_lengths import needed_lengths
 from dscheck.conformance.timed.execution import Execution
 from dscheck.conformance.timed.findings import timed_acceptance, timed_rejection, unexplained_rejection
@@ -14,6 +14,7 @@ from dscheck.conformance.timed.readings import Readings, TimedSearches, excuses_
 from dscheck.conformance.timed.search import TimedSearch
 from dscheck.conformance.timed.strategy import Outcome, with_fewer_stops
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.doubts import with_doubts
 from dscheck.traces.finding import (
     UNPRINTED,
     TraceFinding,
@@ -21,7 +22,6 @@ from dscheck.traces.finding import (
     assuming,
     unconfirmed,
     unknown,
-    warned,
 )
 from dscheck.traces.finding_kinds import FindingKind
 
@@ -90,9 +90,9 @@ def _of_fit(
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return finding
     lengths = needed_lengths(unrestricted, limit)
-    finding = warned(finding, *long_excuses(unrestricted, lengths))
+    finding = with_doubts(finding, *long_excuses(unrestricted, lengths))
     excuses = (Assumption(AssumptionKind.COMPLETENESS, text) for text in excuses_in(execution, lengths))
-    return with_coarse_warning(with_measurements(assuming(finding, *excuses), execution), execution)
+    return with_coarse_doubt(with_measurements(assuming(finding, *excuses), execution), execution)
 
 
 def _of_wrong_state(outcome: Outcome, finding: TraceFinding, without_time: Callable[[], TraceFinding]) -> TraceFinding:

@@ -17,8 +17,8 @@ from dscheck.traces.finding import DURATIONS, TraceFinding
 _SECOND = UNITS["s"]
 
 
-def with_coarse_warning(accepted: TraceFinding, execution: Execution) -> TraceFinding:
-    """Warn if a duration of an execution is broken in case a coarse line is up to a second later.
+def with_coarse_doubt(accepted: TraceFinding, execution: Execution) -> TraceFinding:
+    """Doubt an acceptance if a duration of its execution is broken in case a coarse line is up to a second later.
 
     A second search cannot show that: it needs only some times that fit, and the coarse reading allows more.
     """

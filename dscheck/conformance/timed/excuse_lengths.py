@@ -67,7 +67,7 @@ def _with_boot(search: TimedSearch, boot: int) -> TimedSearch:
 
 
 def _needed(bounded: _Bounded, longest: int, limit: int) -> int:
-    """Return a length that fits. Whether an ordinary one does decides the warning, so that search is a full one."""
+    """Return a length that fits. Whether an ordinary one does decides the verdict, so that search is a full one."""
     ordinary = bounded(MAX_ORDINARY)
     probes = min(_MAX_PROBES, max(_MIN_PROBES, _PROBED_LINES // ordinary.length))
     if longest > MAX_ORDINARY and not _fits(ordinary, limit):

@@ -13,7 +13,10 @@ from dscheck.conformance.timed.execution import Execution
 from dscheck.conformance.timed.intervals import Interval
 from dscheck.conformance.timed.search import TimedSearch
 from dscheck.conformance.timed.strategy import can_match
-from dscheck.traces.finding import DURATIONS, Omission, TraceFinding, assuming, limitations, warned
+from dscheck.traces.account import Cause
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
+from dscheck.traces.finding import DURATIONS, Omission, TraceFinding, assuming, limitations
 from dscheck.traces.finding_kinds import FindingKind
 
 _LABELS = {True: "Measured", False: "Not measured", None: "Undecided whether measured"}
@@ -26,7 +29,7 @@ def is_measured(search: TimedSearch, chosen: Callable[[Interval], bool], lines: 
 
 
 def with_measurements(accepted: TraceFinding, execution: Execution) -> TraceFinding:
-    """List each timer, `delay` and `within` of an acceptance as measured or not, and warn if the log tests none."""
+    """List each timer, `delay` and `within` of an acceptance as measured or not, and doubt it if none is tested."""
     search = execution.search
     durations = search.settings.durations
     names = list(map(".".join, durations.timers))
@@ -47,7 +50,7 @@ def with_measurements(accepted: TraceFinding, execution: Execution) -> TraceFind
     finding = replace(accepted, data={**accepted.data, DURATIONS: data})
     if is_tested:
         return assuming(finding, *limitations(" ".join(_listing(results))))
-    return warned(finding, _warning(search, " ".join(_listing(results))))
+    return with_doubts(finding, _doubt(search, " ".join(_listing(results))))
 
 
 def _may_measure_any(search: TimedSearch) -> bool:
@@ -69,11 +72,12 @@ def _listing(results: Mapping[str, bool | None]) -> Iterator[str]:
             yield f"{label}: {', '.join(names)}."
 
 
-def _warning(search: TimedSearch, listing: str) -> Omission:
+def _doubt(search: TimedSearch, listing: str) -> Omission:
     if search.settings.is_observable:
         cause = "the log fits an execution in which no duration applies"
         remedy = "Record a run in which a timer starts and ends, or lower --slack if the timer is shorter than that."
     else:
         cause = "no event records or depends on a timeout, a delivery or a `within`"
         remedy = 'Declare the line of a timeout `as "action=TIMER"`, or that of a delivery `as "kind=recv message=M"`.'
-    return Omission(FindingKind.NOTHING_MEASURED, f"--durations measured nothing: {cause}. {listing}".rstrip(), remedy)
+    seen = f"--durations measured nothing: {cause}. {listing}".rstrip()
+    return named_doubt(DoubtName.NOTHING_MEASURED, FindingKind.NOTHING_MEASURED, Cause.VACUOUS, seen, remedy)

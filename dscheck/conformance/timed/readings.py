@@ -22,6 +22,8 @@ from dscheck.conformance.timed.measured import is_measured
 from dscheck.conformance.timed.search import Excuses, TimedExplanation, TimedSearch
 from dscheck.conformance.timed.strategy import Outcome, prompt_search, run_searches
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt
 from dscheck.traces.finding import Omission
 from dscheck.traces.finding_kinds import FindingKind
 
@@ -295,14 +297,14 @@ def _wrong_guess(search: TimedSearch) -> Doubt:
 
 
 def long_excuses(search: TimedSearch, lengths: Lengths) -> Iterator[Omission]:
-    """Yield a warning for each excuse that is more likely to hide a bug, such as the suspicion of a live node."""
+    """Yield a doubt for each excuse that is more likely to hide a bug, such as the suspicion of a live node."""
     if lengths.boot > MAX_ORDINARY:
         reason = f"The durations fit only if a node boots for over a minute: up to {_rounded_up(lengths.boot)}."
-        yield Omission(FindingKind.LONG_EXCUSE, reason, _boot_remedy(search))
+        yield named_doubt(DoubtName.SLOW_BOOT, FindingKind.LONG_EXCUSE, Cause.INCOMPLETE, reason, _boot_remedy(search))
     if lengths.lag > MAX_ORDINARY:
         reason = f"The durations fit only if a crash is logged over a minute late: up to {_rounded_up(lengths.lag)}."
         remedy = "If the node still ran, this is a bug. Otherwise log the kill when it happens."
-        yield Omission(FindingKind.LONG_EXCUSE, reason, remedy)
+        yield named_doubt(DoubtName.LATE_CRASH_LINE, FindingKind.LONG_EXCUSE, Cause.INCOMPLETE, reason, remedy)
 
 
 def _rounded_up(nanoseconds: int) -> str:

@@ -10,6 +10,7 @@ A local that is never read at all is an error; see `shorthands.new_locals`. This
 from collections.abc import Iterator
 
 from dscheck.base.diagnostics import Label
+from dscheck.base.typos import MIN_LETTERS, is_typo
 from dscheck.language import syntax
 from dscheck.language.checked import Tables
 from dscheck.language.keywords import PYTHON_VALUES
@@ -18,8 +19,6 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.type_rules import fits, plain
 from dscheck.language.types import List, Map, Set, Type, Unknown
 
-_MIN_LETTERS = 3  # `n`, `id` and `ok` resemble too many names.
-_MIN_LETTERS_FOR_ANOTHER = 5  # One other letter turns `sent` into `seen`, and `last` into `lost`.
 _ENDINGS = ("s", "es", "d", "ed")  # of plurals and participles
 _Local = syntax.PlainValue | syntax.LocalVariable
 
@@ -137,7 +136,7 @@ def resembles(name: str, variable: str) -> bool:
     joined, whole = "".join(words), "".join(full)
     if joined == whole:
         return True
-    if len(joined) < _MIN_LETTERS or joined.rstrip("0123456789") == whole.rstrip("0123456789"):
+    if len(joined) < MIN_LETTERS or joined.rstrip("0123456789") == whole.rstrip("0123456789"):
         return False
     if len(words) != len(full):
         return len(words) < len(full) and is_typo(joined, whole) and not _omits_words(name, variable)
@@ -147,20 +146,10 @@ def resembles(name: str, variable: str) -> bool:
 
 def _omits_words(name: str, variable: str) -> bool:
     """Return whether a name is some of the words of a variable's, as `commit` is of `commit_index`."""
-    return len(name) >= _MIN_LETTERS and set(name.strip("_").split("_")) < set(variable.strip("_").split("_"))
+    return len(name) >= MIN_LETTERS and set(name.strip("_").split("_")) < set(variable.strip("_").split("_"))
 
 
 def _abbreviates(word: str, full: str) -> bool:
     """Return whether a word has the first letter of another and some of the rest, as `idx` has of `index`."""
     letters = iter(full)
     return word[:1] == full[:1] and all(letter in letters for letter in word)
-
-
-def is_typo(word: str, other: str) -> bool:
-    """Return whether two words differ by one added, omitted or replaced letter, or by one exchange of neighbours."""
-    start = next((at for at, (a, b) in enumerate(zip(word, other, strict=False)) if a != b), min(len(word), len(other)))
-    first, second = word[start:], other[start:]
-    if first[1:] == second or first == second[1:]:
-        return min(len(word), len(other)) >= _MIN_LETTERS
-    is_exchange = first[:2] == second[1::-1] and first[2:] == second[2:]
-    return is_exchange or (first[1:] == second[1:] and len(word) >= _MIN_LETTERS_FOR_ANOTHER)

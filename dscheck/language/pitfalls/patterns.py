@@ -4,9 +4,9 @@ on Decide(Commit):          `Commit` is a new name, so the handler takes `abort`
 """
 
 from dscheck.base.diagnostics import Fix
+from dscheck.base.typos import is_typo
 from dscheck.language import syntax
 from dscheck.language.keywords import PYTHON_VALUES
-from dscheck.language.pitfalls.misspelt_locals import is_typo
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.names import FOREIGN_SPELLINGS

@@ -109,6 +109,19 @@ class ClockCondition:
         broken = self._broken_pairs(list(self._messages.without_own_sends()))
         return self._pair_fault(broken[0]) if broken else None
 
+    def unmerged_without_clock(self) -> tuple[int, int, int] | None:
+        """Return a receive without a clock, its send, and its node's next clock, if that is not beyond the send."""
+        table = self._table
+        if not (table.is_receive & ~table.stamped).any():
+            return None
+        pairs = self._pairs([channel for channel in self._messages.channels if channel.sends], ~table.stamped)
+        following = np.searchsorted(table.columns.row[table.order], table.columns.row[pairs.receives])
+        later = np.append(table.order, -1)[following]
+        has_later = (later >= 0) & (table.node[later] == table.node[pairs.receives])
+        is_behind = has_later & ~self._is_beyond(later, pairs.sends)
+        found = zip(*(events[is_behind].tolist() for events in (pairs.receives, pairs.sends, later)), strict=True)
+        return min(found, default=None)
+
     def compared(self) -> int:
         """Return the number of receives whose clocks were compared with that of a send."""
         pairs = self._pairs([channel for channel in self._messages.channels if channel.sends])
@@ -132,15 +145,19 @@ class ClockCondition:
         channels = (one for one in self._messages.certain() if len(one.sends) == 1 and event in one.deliveries)
         return next((channel.sends[0] for channel in channels), -1)
 
-    def _pairs(self, channels: list[Channel]) -> _Pairs:
-        """Pair the kth receive of each channel with its kth smallest send, or else with its last one."""
+    def _pairs(self, channels: list[Channel], chosen: Marks | None = None) -> _Pairs:
+        """Pair the kth receive of each channel with its kth smallest send, or else with its last one.
+
+        Args:
+            chosen: the receives to return. The default is those with a clock.
+        """
         sends, of_send, first_send = _concatenated([channel.sends for channel in channels])
         sends = sends[np.lexsort((self._values.sum(axis=1)[sends], of_send))]
         receives, of_receive, first_receive = _concatenated([channel.deliveries for channel in channels])
-        stamped = np.flatnonzero(self._table.stamped[receives])
-        own = of_receive[stamped]
-        ranks = np.minimum(stamped - first_receive[own], np.diff(first_send)[own] - 1)
-        return _Pairs(receives[stamped], sends[first_send[own] + ranks], ranks + 1, own)
+        kept = np.flatnonzero((self._table.stamped if chosen is None else chosen)[receives])
+        own = of_receive[kept]
+        ranks = np.minimum(kept - first_receive[own], np.diff(first_send)[own] - 1)
+        return _Pairs(receives[kept], sends[first_send[own] + ranks], ranks + 1, own)
 
     def _is_beyond(self, receives: Numbers, sends: Numbers) -> Marks:
         if self._schemes and self._schemes.found:

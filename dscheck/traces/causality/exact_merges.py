@@ -8,14 +8,14 @@ The entries of the other nodes change only at a receive, to the maximum of the p
 A wrong change is a violation, unless something that was not logged explains it:
 
 - A receive, if the own entry jumps. A receive that does not tick leaves no jump, so it is assumed only where the
-  change is a merge with logged vectors. Either gives a warning. But a receive that has merged a later vector of its own
+  change is a merge with logged vectors. Either raises a doubt. But a receive that has merged a later vector of its own
   sender looks like the example. It is excused only by `--ticks some`, or if a send or a local event shows such a merge.
 - A send, if the receive has no id and the own entries of its sender have a gap. If it has heard of an event that has
-  no line, it is not compared. Otherwise, or if that line is of an unknown kind, it gives a warning.
+  no line, it is not compared. Otherwise, or if that line is of an unknown kind, it raises a doubt.
 
 The rule says nothing at the first event of a node, across a restart, or where the own entry stands still. Nor does it
 apply to the messages of a node that logs a send before its tick, since these carry more than its lines show.
-Where a scheme of `standing_clocks` is assumed, it does compare the receives that stand still, but only warns of them.
+Where a scheme of `standing_clocks` is assumed, it does compare the receives that stand still, but only doubts them.
 
 No clock may go back, and no receive may be behind its send: `clock_condition` must have checked that.
 """
@@ -26,20 +26,23 @@ from typing import NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.wording import counted
+from dscheck.traces.account import Cause
 from dscheck.traces.causality.clock_table import NO_ENTRY, ClockTable, correction
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.causality.standing_clocks import CAUSAL_MULTICAST, StandingClocks
 from dscheck.traces.causality.unread_sends import unread_sends
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.finding import Fault, Omission
 from dscheck.traces.finding_kinds import FindingKind
 
 _RESTART = lazy_pattern(r"(?i)crash|restart|reboot|recover|restor|rejoin|\A(?:start(?:ed|ing|_?up)?|boot|init)\Z")
-_LOG_RECEIVES = "If it has merged a message that is not logged, log that too. If not, the clock is wrong."
+_LOG_RECEIVES = "If all messages are logged, the clock is wrong. If not, log the others too, or pass --gaps."
 _COPY_OR_DECLARE = (
     "The sender has that vector later, so it may have sent its clock without copying it. "
-    "If instead unlogged messages, such as heartbeats, are merged without a tick, pass --ticks some."
+    "If instead unlogged messages, such as heartbeats, are merged without a tick, pass --ticks some --gaps."
 )
 
 
@@ -51,7 +54,7 @@ class MergeResult(NamedTuple):
     """
 
     fault: Fault | None = None
-    warning: Omission | None = None
+    doubt: Omission | None = None
     uncompared: int = 0
 
 
@@ -101,8 +104,8 @@ class _Merges:
         if certain.any():
             return MergeResult(self._fault(certain, may_be_silent=bool(merging[certain].all())))
         uncompared |= self._learns & table.is_receive & ~applies
-        warning = self._warning(wrong) if wrong.any() and not table.trace.header.gaps else None
-        return MergeResult(None, warning, int(uncompared.sum()))
+        doubt = self._doubt(wrong) if wrong.any() and not table.trace.header.gaps else None
+        return MergeResult(None, doubt, int(uncompared.sum()))
 
     def _compared_receives(self, chosen: Marks) -> tuple[Marks, Marks, Marks]:
         """Return the receives that no send explains, those of them whose send may be missing, and the uncompared."""
@@ -215,11 +218,14 @@ class _Merges:
         lines = [f"{problem}.", *([_COPY_OR_DECLARE] if may_be_silent else []), last_line]
         return self._table.fault(FindingKind.KNOWS_TOO_MUCH, "\n".join(lines), *core)
 
-    def _warning(self, wrong: Marks) -> Omission:
+    def _doubt(self, wrong: Marks) -> Omission:
         event = int(wrong.argmax())
         extent = counted(int(wrong.sum()), "event")
         problem = f"A vector counts more than the logged messages explain, at {extent}: {self._problem(event)[0]}."
-        return Omission(FindingKind.KNOWS_TOO_MUCH, problem, _LOG_RECEIVES, place=self._table.events[event].place)
+        place = self._table.events[event].place
+        return named_doubt(
+            DoubtName.UNLOGGED_MESSAGES, FindingKind.KNOWS_TOO_MUCH, Cause.INCOMPLETE, problem, _LOG_RECEIVES, place
+        )
 
 
 def _follows_directly(table: ClockTable) -> Marks:

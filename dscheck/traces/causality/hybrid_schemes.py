@@ -12,8 +12,10 @@ since the node's own physical time would have reset the counter.
 from enum import Enum, auto
 from functools import cached_property
 
-from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.causality.clock_table import ClockTable
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.finding import Omission
@@ -78,8 +80,8 @@ class HybridSchemes:
             return ()
         return (Assumption(AssumptionKind.READING, f"{_ASSUMED[self.found]} {_IF_EVERY}"),)
 
-    def warning(self) -> Omission | None:
-        """Warn of clocks that are read after the send. A message with an outdated clock leaves the same lines."""
+    def doubt(self) -> Omission | None:
+        """Doubt clocks that are read after the send. A message with an outdated clock leaves the same lines."""
         if self.found is not Scheme.READS_AFTER_SEND:
             return None
         table = self._table
@@ -90,7 +92,10 @@ class HybridSchemes:
             "The sender may read its clock again for the log, or may send an outdated one."
         )
         remedy = f"Log the clock that the message carries. {_IF_EVERY}"
-        return Omission(FindingKind.UNCLEAR_CLOCK, problem, remedy, place=table.events[receive].place)
+        place = table.events[receive].place
+        return named_doubt(
+            DoubtName.CLOCK_READ_AGAIN, FindingKind.UNCLEAR_CLOCK, Cause.AMBIGUOUS, problem, remedy, place
+        )
 
     def _is_in_use(self, scheme: Scheme) -> bool:
         table, receives, sends = self._table, self._receives, self._sends

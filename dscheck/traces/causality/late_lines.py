@@ -4,28 +4,35 @@
     a  thread=main      send m2  lc=3     ticked first, but printed second
 
 A vector says by itself in which order its node's events happened. A scalar clock that falls is also what a wrong merge
-leaves, so its lines must name their threads, and the clocks of each thread must rise.
+leaves, so its lines must name their threads, the clocks of each thread must rise, and no line may be seconds late.
 """
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.traces.account import Cause
 from dscheck.traces.causality.clock_table import ClockTable, clock_tables
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.causality.standing_clocks import missed_ticks
+from dscheck.traces.causality.time_intervals import has_known_unit
+from dscheck.traces.causality.whole_seconds import second_of
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import is_loose
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, warned
+from dscheck.traces.events.packed_events import times_of
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.vocabulary import rank_of_key
 
 _NAME_THREADS = "If threads print their lines late, name the thread with --field thread=KEY, or capture `{thread}`."
-_PRINT_UNDER_LOCK = "Print each line under the lock that guards the clock."
+_PRINT_UNDER_LOCK = "If each line is printed under the lock that guards the clock, the clock is wrong."
+_MAX_SECONDS_LATE = 2  # Timestamps in whole seconds may differ by one for lines that are printed together.
 
 
 def unless_printed_late(finding: TraceFinding, trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
-    """Accept a clock that goes back, with a warning, if all rules hold in the order of the clocks.
+    """Accept a clock that goes back, with a doubt, if all rules hold in the order of the clocks.
 
     Args:
         finding: that of `check` on the trace.
@@ -43,11 +50,13 @@ def unless_printed_late(finding: TraceFinding, trace: Trace, check: Callable[[Tr
     if _repeats_a_clock(ClockTable(ordered, table.kind), table.node[late]):
         return finding
     in_order = check(ordered)
-    if in_order.outcome is not TraceOutcome.ACCEPTED or in_order.warnings or in_order.doubts:
+    if in_order.outcome is not TraceOutcome.ACCEPTED or in_order.doubts:
+        return finding
+    if table.is_scalar and _is_seconds_late(table, late):
         return finding
     threads = list(map(_thread_in, (table.events.restored() or table.events).column("other")))
     if not table.is_scalar or _rises_in_each_thread(table, threads):
-        return warned(in_order, _warning(table, int(late.min())))
+        return with_doubts(in_order, _doubt(table, int(late.min())))
     if is_loose(trace.header) and not any(threads):
         return replace(finding, reason=f"{finding.reason}\n{_NAME_THREADS}")
     return finding
@@ -69,6 +78,13 @@ def _repeats_a_clock(table: ClockTable, nodes: Numbers) -> bool:
     return bool(np.isin(table.node[missed_ticks(table, Messages(table.trace))], nodes).any())
 
 
+def _is_seconds_late(table: ClockTable, late: Numbers) -> bool:
+    """Return whether one of some lines follows the greater clock before it by more than a thread's delay."""
+    earlier, times, is_timed = table.previous[late], times_of(table.events), table.events.marks("time")
+    delays = (times[late] - times[earlier])[is_timed[late] & is_timed[earlier]]
+    return bool((delays > _MAX_SECONDS_LATE * second_of(table.trace)).any()) and has_known_unit(table.trace)
+
+
 def _thread_in(fields: Mapping[str, object]) -> str:
     return next((str(value) for key, value in fields.items() if rank_of_key(key, "thread") is not None), "")
 
@@ -84,7 +100,8 @@ def _rises_in_each_thread(table: ClockTable, threads: Sequence[str]) -> bool:
     return True
 
 
-def _warning(table: ClockTable, event: int) -> Omission:
+def _doubt(table: ClockTable, event: int) -> Omission:
     late = f"{table.at_clock(event)}, after {table.cited(int(table.previous[event]))}"
-    problem = f"Some lines seem to be printed late, and were checked in the order of their clocks: {late}."
-    return Omission(FindingKind.PRINTED_LATE, problem, _PRINT_UNDER_LOCK, place=table.events[event].place)
+    seen = f"A clock goes back, unless some lines are printed late: {late}."
+    place = table.events[event].place
+    return named_doubt(DoubtName.PRINTED_LATE, FindingKind.PRINTED_LATE, Cause.ORDER, seen, _PRINT_UNDER_LOCK, place)

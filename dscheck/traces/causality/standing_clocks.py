@@ -4,18 +4,20 @@
     a  send m1  lc=1
 
 That is a bug in a textbook clock. But the vector of causal multicast counts only sends, and a version vector only
-writes. A log in which every node keeps to one of these two schemes is taken to use it. Any other standing clock gives a
-warning, unless `--ticks` states what is meant. A vector stands still if its own entry does.
+writes. A log in which every node keeps to one of these two schemes is taken to use it. Any other standing clock raises
+a doubt, unless `--ticks` states what is meant. A vector stands still if its own entry does.
 
 K. Birman, A. Schiper, P. Stephenson: Lightweight causal and atomic group multicast. TOCS 9(3), 1991.
 
 D. S. Parker et al.: Detection of mutual inconsistency in distributed systems. IEEE TSE 9(3), 1983.
 """
 
-from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.causality.broadcasts import continued_broadcasts
 from dscheck.traces.causality.clock_table import ClockTable, correction
 from dscheck.traces.causality.logged_messages import Messages
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.clock_kinds import HYBRID, LAMPORT
 from dscheck.traces.events.header_fields import header_value
@@ -63,14 +65,17 @@ class StandingClocks:
             return self._fault(self.missed, "it should advance at every event")
         return None
 
-    def warning(self) -> Omission | None:
-        """Return the warning about missed ticks that neither `--ticks` nor a scheme explains."""
+    def doubt(self) -> Omission | None:
+        """Return the doubt about missed ticks that neither `--ticks` nor a scheme explains."""
         if self._ticks or self.scheme or not self.missed.any():
             return None
         event, count = int(self.missed.argmax()), int(self.missed.sum())
         where = f"{count:,} events" if count > 1 else "one event"
         problem = f"A clock stands still at {where}: {self._described(event)}."
-        return Omission(FindingKind.STANDING_CLOCK, problem, _STATE_TICKS, place=self._table.events[event].place)
+        place = self._table.events[event].place
+        return named_doubt(
+            DoubtName.STANDING_CLOCK, FindingKind.STANDING_CLOCK, Cause.AMBIGUOUS, problem, _STATE_TICKS, place
+        )
 
     def _scheme(self) -> Assumption | None:
         table = self._table

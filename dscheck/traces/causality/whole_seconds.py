@@ -15,11 +15,13 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import once_per_trace
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import Marks, Numbers, distinct_numbers, np
 from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import CoarseLines, Place, Trace
 from dscheck.traces.events.packed_events import Numbering, at_nodes, packed
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, unconfirmed, warned
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 from dscheck.traces.finding_kinds import FindingKind
 
 
@@ -138,7 +140,8 @@ def doubt_at(trace: Trace, places: Iterable[Place]) -> Doubt:
 
 
 def needing_fine_reading(finding: TraceFinding, doubt: Doubt) -> TraceFinding:
-    """Add a warning to an acceptance, or make a rejection unknown."""
+    """Add a doubt to an acceptance, or make a rejection unknown."""
     if finding.outcome is TraceOutcome.REJECTED:
         return unconfirmed(finding, FindingKind.WHOLE_SECONDS, doubt)
-    return warned(finding, Omission(FindingKind.WHOLE_SECONDS, doubt.problem, doubt.remedy, place=doubt.place))
+    name, kind = DoubtName.WHOLE_SECONDS, FindingKind.WHOLE_SECONDS
+    return with_doubts(finding, named_doubt(name, kind, doubt.cause, doubt.problem, doubt.remedy, doubt.place))

@@ -59,7 +59,8 @@ from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders,
 from dscheck.traces.causality.versions.operations import paired_operations
 from dscheck.traces.causality.versions.records import VERSION_FIELDS, unknown_functions
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
-from dscheck.traces.doubts import with_doubts
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS, with_clocks
 from dscheck.traces.events.event import Event, Place, Trace
@@ -76,7 +77,6 @@ from dscheck.traces.finding import (
     assuming,
     rejected,
     unknown,
-    warned,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.word_classes import speaks_of_message
@@ -99,11 +99,6 @@ _IF_SEQ_DIFFERS = "Write `seq = null` in a mapping file, or pass --gaps if lines
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # Finding the culprit takes one check per suspect, and cannot change the verdict.
 _SUBJECTS = (*(kind.plural for kind in CLOCK_KINDS), "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *VERSION_FIELDS)
-_UNCOMPARED = Omission(
-    FindingKind.NO_MESSAGE_COMPARED,
-    "The vectors show that messages arrive, but no receive was compared with its send.",
-    "Log both with `kind`, or name their lines with --word.",
-)
 _NOTHING_RECORDED = "no logical clock was read, and no message with an id at both ends"
 
 
@@ -155,7 +150,7 @@ def _with_some_ticks(trace: Trace, standing: list[str]) -> TraceFinding:
     if of_clocks.outcome is TraceOutcome.UNKNOWN:
         return of_clocks
     assumptions = (text for text in rest.assumptions if isinstance(text, Assumption))
-    return warned(with_doubts(assuming(of_clocks, *assumptions), *rest.doubts), *rest.warnings)
+    return with_doubts(assuming(of_clocks, *assumptions), *rest.doubts)
 
 
 def _with_every_tick(trace: Trace) -> TraceFinding:
@@ -287,12 +282,12 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     matching = matching_of(trace)
     counts = {"events": len(trace.events), "nodes": len(columns.nodes)}
     unchecked: list[str] = []
-    warnings: list[Omission] = []
+    doubts: list[Omission] = []
     data: dict[str, Any] = {}
     try:
         fault = _clock_fault(trace, columns, matching, counts, unchecked, data)
         if fault is None:
-            fault = _fault_without_ids(trace, counts, unchecked, warnings)
+            fault = _fault_without_ids(trace, counts, unchecked, doubts)
         if fault is None or isinstance(fault.reason, Doubt):
             uses_vectors = "vector clocks" in counts and not (fault and fault.kind == FindingKind.NO_OWN_ENTRY)
             fault = (
@@ -308,18 +303,20 @@ def _check_clocks(trace: Trace) -> TraceFinding:
         return _undecided(fault_in_doubt, counts) if fault_in_doubt else rejected(CHECK, fault, counts, data)
     if not (subjects := tuple(name for name in _SUBJECTS if name in counts)):
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NOTHING_RECORDED, counts=counts)
-    if "messages" not in counts and (warning := _uncompared_messages(trace, counts)):
-        warnings.append(warning)
+    if "messages" not in counts and (uncompared := _uncompared_messages(trace, counts)):
+        doubts.append(uncompared)
     evidence = Evidence(len(trace.events), subjects)
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
     assumptions = (Assumption(AssumptionKind.SCOPE, f"{text[0].upper()}{text[1:]}.") for text in unchecked)
-    return warned(accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence), *warnings)
+    return with_doubts(accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence), *doubts)
 
 
 def _uncompared_messages(trace: Trace, counts: Mapping[str, int]) -> Omission | None:
-    """Return a warning if the clocks of a program's log were compared with no send, although it shows messages."""
+    """Return a doubt if the clocks of a program's log were compared with no send, although it shows messages."""
     if trace.is_guessed:  # `unread_messages` looks for further signs, in the whole lines.
-        return _UNCOMPARED if counts.get("learned entries") else None
+        seen = "The vectors show that messages arrive, but no receive was compared with its send."
+        remedy = "Log both with `kind`, or name their lines with --word."
+        return uncompared_receives(seen, remedy) if counts.get("learned entries") else None
     if not (is_program_log(trace) or trace.format in ("csv", "records")) or header_value(trace.header, "sends_only"):
         return None
     events = packed(trace.events)
@@ -332,7 +329,14 @@ def _uncompared_messages(trace: Trace, counts: Mapping[str, int]) -> Omission | 
         return None
     event = events[int(is_message.argmax())]
     problem = f"No receive was compared with its send, although the line at {event.place} seems to be one of these."
-    return replace(_UNCOMPARED, reason=problem, remedy="Give both their `kind`.", place=event.place)
+    return uncompared_receives(problem, "Give both their `kind`.", event.place)
+
+
+def uncompared_receives(seen: str, remedy: str, place: Place | None = None) -> Omission:
+    """Build the doubt about clocks that were compared with no send, in a log that shows messages."""
+    return named_doubt(
+        DoubtName.UNCOMPARED_RECEIVES, FindingKind.NO_MESSAGE_COMPARED, Cause.VACUOUS, seen, remedy, place
+    )
 
 
 def _as_doubtful(trace: Trace, fault: Fault) -> Fault | None:
@@ -435,11 +439,11 @@ def _compares_without_ids(trace: Trace) -> bool:
 
 
 def _fault_without_ids(
-    trace: Trace, counts: dict[str, int], unchecked: list[str], warnings: list[Omission]
+    trace: Trace, counts: dict[str, int], unchecked: list[str], doubts: list[Omission]
 ) -> Fault | None:
     """Find a receive whose clock is behind the sends that it may belong to. The arguments are as for `_clock_fault`.
 
-    One that only a send of its own node explains is added to `warnings`, since a broadcast may include its sender.
+    One that only a send of its own node explains is added to `doubts`, since a broadcast may include its sender.
     """
     from dscheck.traces.causality.clock_condition import ClockCondition
     from dscheck.traces.causality.clock_table import clock_tables
@@ -457,7 +461,9 @@ def _fault_without_ids(
         unchecked.append(_without_sends(surplus))
     for fault in filter(None, (clock.fault_without_own_sends() for clock in clocks)):
         problem = f"{fault.reason}, unless the node has sent to itself."
-        warnings.append(Omission(fault.kind, problem, "Each send needs its receiver, or each message an id."))
+        remedy = "If it has not, the clock is wrong. Log the receiver of each send, or an id for each message."
+        place = fault.core[0].place
+        doubts.append(named_doubt(DoubtName.OWN_MESSAGES, fault.kind, Cause.AMBIGUOUS, problem, remedy, place))
     return next(filter(None, (clock.fault_of_receives() for clock in clocks)), None)
 
 

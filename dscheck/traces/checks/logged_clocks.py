@@ -4,7 +4,7 @@ That is a plain trace, or a clock that stands still under `--ticks some`. In a p
 
     a  send m1  lc=3
     b  recv m1  lc=4
-    b  send m2  lc=4     a warning: the clock stands still, which only some schemes allow
+    b  send m2  lc=4     a doubt: the clock stands still, which only some schemes allow
     a  recv m2  lc=4     rejected: a receive must be beyond its send
 
 Each receive is paired with its send once, in `Messages`. Each kind of clock then goes through three sets of rules, of
@@ -14,7 +14,7 @@ which the later ones rely on the earlier:
 2. `standing_clocks`: a clock ticks where its scheme says so. A hybrid one also stays near its timestamp.
 3. `exact_merges`: a vector counts no more than its node has received.
 
-What a correct program could have logged gives at most a warning. So lines that show the timestamp of a message are
+What a correct program could have logged raises at most a doubt. So lines that show the timestamp of a message are
 left out first (`message_stamps`), and a clock that goes back is tried again in the order of its ticks (`late_lines`).
 """
 
@@ -35,6 +35,8 @@ from dscheck.traces.causality.scalar_clocks import bounded_hybrid_fault
 from dscheck.traces.causality.standing_clocks import StandingClocks
 from dscheck.traces.causality.unread_sends import unread_sends
 from dscheck.traces.causality.vector_rules import check_vectors
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.clock_kinds import HYBRID
 from dscheck.traces.events.event import Trace
@@ -48,7 +50,6 @@ from dscheck.traces.finding import (
     limitations,
     rejected,
     unknown,
-    warned,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import counted_with
@@ -66,7 +67,7 @@ class _Result(NamedTuple):
     """
 
     fault: Fault | None
-    warnings: tuple[Omission, ...] = ()
+    doubts: tuple[Omission, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
     compared: int = 0
     unbounded: int = 0
@@ -106,7 +107,7 @@ def _finding(check: str, trace: Trace) -> TraceFinding:
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
     evidence = Evidence(len(trace.events), subjects)
     finding = accepted(check, tested, *_assumptions(results, messages), counts=counts, evidence=evidence)
-    return warned(finding, *(warning for result in results for warning in result.warnings))
+    return with_doubts(finding, *(doubt for result in results for doubt in result.doubts))
 
 
 def _is_doubtful(fault: Fault) -> bool:
@@ -123,11 +124,16 @@ def _with_unread_sends(table: ClockTable, messages: Messages) -> _Result:
     if not excused.any():
         return result
     retried = _by_rules(table, messages.without_receives(excused))
+    if table.trace.header.gaps:
+        return retried
     event = int(excused.argmax())
     problem = f"{table.at_clock(event)}, which points to a send that was not read, so it was not compared."
-    remedy = "Log that send, or name its line with --word."
-    warning = Omission(FindingKind.UNKNOWN_SENDER, problem, remedy, place=table.events[event].place)
-    return retried._replace(warnings=(warning, *retried.warnings))
+    remedy = "Log that send, or name its line with --word. To leave such receives unchecked, pass --gaps."
+    place = table.events[event].place
+    doubt = named_doubt(
+        DoubtName.UNLOGGED_MESSAGES, FindingKind.UNKNOWN_SENDER, Cause.INCOMPLETE, problem, remedy, place
+    )
+    return retried._replace(doubts=(doubt, *retried.doubts))
 
 
 def _by_rules(table: ClockTable, messages: Messages) -> _Result:
@@ -150,20 +156,29 @@ def _by_rules(table: ClockTable, messages: Messages) -> _Result:
     if table.kind is HYBRID and (runaway := bounded_hybrid_fault(table.trace)):
         return _Result(runaway)
     merges = MergeResult() if table.is_scalar else check_merges(table, messages, standing)
-    if merges.fault:
-        return _Result(condition.unless_logged_otherwise(merges.fault))
-    warnings = [standing.warning(), merges.warning or _impossible_vector(table, standing.missed)]
+    if fault := merges.fault or _impossible_vector(table, standing.missed):
+        return _Result(condition.unless_logged_otherwise(fault))
+    doubts = [standing.doubt(), merges.doubt, _receive_without_clock(table, condition)]
     assumptions: tuple[Assumption, ...] = (standing.scheme,) if standing.scheme else ()
     if hybrid:
-        warnings.append(hybrid.warning())
+        doubts.append(hybrid.doubt())
         assumptions += hybrid.assumptions()
-    return _Result(
-        condition.doubt(), tuple(filter(None, warnings)), assumptions, condition.compared(), merges.uncompared
-    )
+    return _Result(condition.doubt(), tuple(filter(None, doubts)), assumptions, condition.compared(), merges.uncompared)
 
 
-def _impossible_vector(table: ClockTable, missed: Marks) -> Omission | None:
-    """Warn of vectors that fit no execution, whatever events are missing. The other rules skip some of these."""
+def _receive_without_clock(table: ClockTable, condition: ClockCondition) -> Omission | None:
+    """Doubt a receive that shows no merge. It is no violation, since such messages may carry no clock at all."""
+    if (found := condition.unmerged_without_clock()) is None:
+        return None
+    receive, send, later = found
+    place = table.events[receive].place
+    seen = f"The receive at {place} has no clock. Its send has {table.cited(send)}, but then {table.at_clock(later)}."
+    remedy = "If the receive should merge that clock, it has not. Log the clock of each receive."
+    return named_doubt(DoubtName.UNCOMPARED_RECEIVES, FindingKind.UNREAD_CLOCK, Cause.INCOMPLETE, seen, remedy, place)
+
+
+def _impossible_vector(table: ClockTable, missed: Marks) -> Fault | None:
+    """Find vectors that fit no execution, whatever events are missing. The other rules skip some of these."""
     if table.is_scalar or not _counts_identify_sends(table, missed):
         return None
     ticking = table.order[(~table.stands_still & (table.counts > 0))[table.order]]
@@ -172,7 +187,7 @@ def _impossible_vector(table: ClockTable, missed: Marks) -> Omission | None:
         return None
     event, cause = int(ticking[fault.row]), int(ticking[fault.other])
     problem = f"No execution has these vectors: {table.at_clock(event)}, so it follows {table.cited(cause)}."
-    return Omission(fault.kind, problem, "Check how they are merged.", place=table.events[event].place)
+    return table.fault(fault.kind, problem, event, cause)
 
 
 def _counts_identify_sends(table: ClockTable, missed: Marks) -> bool:

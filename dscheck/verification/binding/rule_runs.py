@@ -8,14 +8,16 @@ from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
-from dscheck.base.wording import closest
+from dscheck.base.wording import hint
 from dscheck.language.rules.templates import Template
-from dscheck.language.rules.terms import RuleFile
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, detail
+from dscheck.language.rules.terms import RuleFile, Variable, terms_of
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, detail
 from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.checks.definition import WrongQuestion
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.event import NOTHING, Trace
-from dscheck.traces.finding import Omission, TraceOutcome, is_of_rule, warned
+from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of, with_mapped_settings
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -50,7 +52,6 @@ _OF_OTHER_CHECKS = (
     "lease",
     "could_precede",
 )
-_MISSPELLING_SIMILARITY = 0.75  # of the names of two constants
 _ONLY_RULES = detail("Only the rules are checked; --checks and --spec add other checks.")
 
 
@@ -142,13 +143,6 @@ def _constants_of_specs(options: VerifyOptions) -> set[str]:
     return {name for path in _specs(options) for name in _constants_of_spec(path)}
 
 
-def _unused_overrides(options: VerifyOptions, rules: RuleFile) -> list[str]:
-    """Return the overrides that name no constant of the rule file, if there can be no spec that has them."""
-    if not rules.constants or may_use_spec(options, rules):
-        return []
-    return [name for name in options.constants if name not in rules.constants]
-
-
 def may_use_spec(options: VerifyOptions, rules: RuleFile | None) -> bool:
     """Return whether the options name a spec, or ask for one that a header or a mapping names."""
     mapping_may_name_spec = (rules is None or rules.has_fields) and options.reading.mapping is not None
@@ -159,15 +153,16 @@ def without_rule_constants(options: VerifyOptions, rules: RuleFile) -> VerifyOpt
     """Return the options without the overrides that only the rule file has a constant for.
 
     Raises:
-        WrongQuestion: an override is a misspelling of a constant of the rule file, and no spec can have it.
+        WrongQuestion: an override names no constant of the rule file, and no spec can have it.
     """
+    for name in options.constants:
+        if name not in rules.constants and not may_use_spec(options, rules):
+            others = f"its constants are {', '.join(rules.constants)}" if rules.constants else "remove it"
+            raise WrongQuestion(f"{rules.path} has no constant `{name}`", hint(name.upper(), rules.constants, others))
     if not (options.constants and rules.constants):
         return options
     if not _specs(options) and CONFORMANCE in options.checks:  # The headers name the specs, which are not known yet.
         return options
-    for name in _unused_overrides(options, rules):
-        if meant := closest(name.upper(), rules.constants, _MISSPELLING_SIMILARITY):
-            raise WrongQuestion(f"{rules.path} has no constant `{name}`", f"did you mean `{meant}`?")
     only_of_rules = rules.constants.keys() - _constants_of_specs(options)
     others = {name: value for name, value in options.constants.items() if name not in only_of_rules}
     return replace(options, constants=others)
@@ -245,12 +240,6 @@ def unmatched_notes(inventory: EventInventory, templates: Sequence[Template]) ->
         yield Assumption(AssumptionKind.COMPLETENESS, note, EVERY_SUBJECT)
 
 
-def _with_warnings(result: TraceResult, warnings: Sequence[Omission]) -> TraceResult:
-    first = result.answered[0]
-    findings = (warned(one, *warnings) if one is first else one for one in result.findings)
-    return replace(result, findings=tuple(findings))
-
-
 class RuleRun:
     """The rule file of one verification.
 
@@ -321,30 +310,31 @@ class RuleRun:
         findings = (with_traceback_doubt(one, self.rules, place) if is_of_rule(one) else one for one in result.findings)
         return replace(result, findings=tuple(findings))
 
-    def with_override_warnings(self, result: TraceResult) -> TraceResult:
-        """Warn if an accepted run was checked with a `--set` that changes nothing."""
-        unused = _unused_overrides(self.given, self.rules)
-        if result.outcome is not TraceOutcome.ACCEPTED or not unused:
-            return result
-        problem = f"--set has no effect: {self.rules.path} has no constant `{unused[0]}`."
-        remedy = f"Its constants are {', '.join(self.rules.constants)}."
-        return _with_warnings(result, [Omission(FindingKind.UNUSED_CONSTANT, problem, remedy)])
-
-    def with_typo_warnings(self, result: TraceResult, trace: Trace) -> TraceResult:
-        """Warn if an accepted run has a line that nearly has the words of a template without any match."""
+    def with_typo_doubts(self, result: TraceResult, trace: Trace) -> TraceResult:
+        """Doubt an accepted run with a line that nearly has the words of a template without any match."""
         unmatched = [template for template in self.rules.templates if template in self.reader.unmatched]
         if result.outcome is not TraceOutcome.ACCEPTED or not unmatched:
             return result
         inventory = self.checker(trace, result.file).inventory
-        warnings = []
+        findings = list(result.findings)
         for template in unmatched:
             if inventory.is_idle(template.event):
                 continue
             if near := inventory.nearly_matching(template.text):
                 problem = f'`{template.event}` may be mistyped: no line matches "{template.text}", but some "{near}".'
                 remedy = "Correct the template, or declare those lines as another event."
-                warnings.append(Omission(FindingKind.MISTYPED_TEMPLATE, problem, remedy))
-        return _with_warnings(result, warnings)
+                doubt = named_doubt(DoubtName.MISSPELLING, FindingKind.MISTYPED_TEMPLATE, Cause.SETUP, problem, remedy)
+                affected = [one.check for one in result.answered if self._may_read(one, template.event)]
+                affected = affected or [result.answered[0].check]
+                findings = [with_doubts(one, doubt) if one.check in affected else one for one in findings]
+        return replace(result, findings=tuple(findings))
+
+    def _may_read(self, finding: TraceFinding, event: str) -> bool:
+        """Return whether a finding is that of a rule which mentions an event, or of a check that may get its fields."""
+        if not is_of_rule(finding):
+            return any(one.fields for one in self.rules.templates if one.event == event)
+        terms = (term for claim in self.rules.rules[finding.check] for term in terms_of(claim))
+        return any(isinstance(term, Variable) and term.over == event for term in terms)
 
     def _notes(self, inventory: EventInventory) -> Iterator[str]:
         unmatched = []

@@ -13,11 +13,12 @@ from dscheck.traces.checks import CONFORMANCE, mutual_exclusion, single_leader
 from dscheck.traces.checks.replayed_times import unless_check_is_replayed
 from dscheck.traces.checks.windows.gaps import is_service_log, may_be_explained_by_gaps
 from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.events.packed_events import marks_of, times_of
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, warned, working_data
+from dscheck.traces.finding import TraceFinding, TraceOutcome, working_data
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative
 from dscheck.traces.lifetimes.crashes import has_claims_as_fields, may_depend_on_other_lines
@@ -131,9 +132,13 @@ def unless_test_is_cached(finding: TraceFinding, case: Case) -> TraceFinding:
 
 
 def with_unread_clocks(acceptance: TraceFinding, case: Case) -> TraceFinding:
-    """Warn that causality was accepted without a clock that the trace has under another key."""
+    """Doubt that causality holds, if it was accepted without a clock that the trace has under another key."""
     unread = (note for note in case.trace.notes if isinstance(note, UnreadClock))
-    return warned(acceptance, *(Omission(FindingKind.UNREAD_CLOCK, str(note), "Rename the key.") for note in unread))
+    doubts = (
+        named_doubt(DoubtName.UNREAD_CLOCK, FindingKind.UNREAD_CLOCK, Cause.VACUOUS, str(note), "Rename the key.")
+        for note in unread
+    )
+    return with_doubts(acceptance, *doubts)
 
 
 def coarser_units(finding: TraceFinding, case: Case) -> Iterator[Alternative[Trace]]:

@@ -203,10 +203,8 @@ OF_A_RUN: Table[RunCase] = (
     JointReview("false order", unless_order_is_false),
     # A rule on the levels of lines cannot see a traceback.
     _with_rule_file("uncaught exception", lambda result, rules, trace: rules.with_traceback_doubts(result, trace)),
-    # A typo in an optional template hides its lines from every check. An acceptance gets a warning.
-    _with_rule_file("mistyped templates", lambda result, rules, trace: rules.with_typo_warnings(result, trace)),
-    # A `--set` under a wrong name leaves a demand switched off. An acceptance gets a warning.
-    _with_rule_file("unused overrides", lambda result, rules, _: rules.with_override_warnings(result)),
+    # A typo in an optional template hides its lines from every check.
+    _with_rule_file("mistyped templates", lambda result, rules, trace: rules.with_typo_doubts(result, trace)),
     # The declarations give no check anything to examine.
     _with_declarations("nothing declared", lambda result, declared: declared.unless_no_check_applies(result)),
     # A rejection may rest on a guess at which node owns an entry of a vector clock.

@@ -2,15 +2,19 @@
 
 The ordinary readers know much that a recognized mapping omits, such as histories. So their findings stay, and the
 recognized ones only add to them. What they accept stays accepted, unless the recognized events prove a violation,
-or show one if an unread key identifies the messages that they could not compare.
+or show one if an unread key identifies the messages that they could not compare. If those events are not accepted
+either, the acceptance is in doubt.
 """
 
 from dataclasses import replace
 
+from dscheck.traces.account import Cause
 from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.event import ENTRY
 from dscheck.traces.events.stated_meanings import STATED_CHECKS
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, accepted, warned
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, accepted
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.detection.log_fields import EVENT_FIELDS, TEXT_KEYS
 from dscheck.traces.logs.meaning.mapping.mapping_notes import is_about_a_rule
@@ -82,7 +86,7 @@ def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition
             findings.append(finding)
         elif ordinary.outcome is TraceOutcome.ACCEPTED and not _is_proof(other, topic):
             problem = other.reason.partition("\n")[0]
-            findings.append(warned(finding, Omission(other.kind, problem, "")))
+            findings.append(with_doubts(finding, _doubt_of_named_events(other)))
             notes += [] if finding.outcome is TraceOutcome.ACCEPTED else [f"{finding.check} is not checked. {problem}"]
         else:
             findings.append(other if _prevails(other, finding, topic) else finding)
@@ -96,6 +100,15 @@ def _of_both(ordinary: TraceResult, plain: TraceResult, recognition: Recognition
     if result.outcome is TraceOutcome.UNKNOWN and plain.command:
         result = replace(result, advice="", suggestion=plain.suggestion, command=plain.command)
     return result
+
+
+def _doubt_of_named_events(recognized: TraceFinding) -> Omission:
+    """Build the doubt that a finding by the recognized mapping casts, if it is unknown or an uncertain rejection."""
+    problem = recognized.reason.partition("\n")[0].removesuffix(recognized.remedy).rstrip(". ")
+    seen = f"If the events mean what their names say: {problem}."
+    remedy = recognized.remedy or "If the nodes share that lock, log its name."
+    cause = recognized.cause or Cause.AMBIGUOUS
+    return named_doubt(DoubtName.NAMED_EVENTS, recognized.kind, cause, seen, remedy, recognized.place)
 
 
 def _is_proof(recognized: TraceFinding, topic: Topic) -> bool:

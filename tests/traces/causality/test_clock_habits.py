@@ -6,7 +6,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS
-from tests.support.fixtures.clock_logs import ACCEPTED, REJECTED, UNKNOWN, WARNED, causality, log, verdict, written
+from tests.support.fixtures.clock_logs import ACCEPTED, DOUBTED, REJECTED, UNKNOWN, causality, log, verdict, written
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import only_first
 from tests.support.generators.clock_runs import FAULTY, HABITS, records, simulate
@@ -59,21 +59,21 @@ def test_each_kind_of_clock_is_compared_with_its_send(tmp_path, field, route):
 
 
 BLIND = {
-    "verb": ("pushes", "got it", WARNED),
-    "other_node": ("pushes for b", "pulls", WARNED),
+    "verb": ("pushes", "got it", DOUBTED),
+    "other_node": ("pushes for b", "pulls", DOUBTED),
     "no_sign_of_a_message": ("works", "rests", ACCEPTED),
 }
 
 
 @pytest.mark.parametrize(("first", "second", "expected"), BLIND.values(), ids=BLIND)
 @pytest.mark.parametrize("field", FIELDS)
-def test_pass_without_a_paired_receive_warns_of_messages(tmp_path, field, first, second, expected):
+def test_pass_without_a_paired_receive_is_doubted_if_lines_show_messages(tmp_path, field, first, second, expected):
     sent, _, behind = CLOCKS[field]
     lines = [{"node": "a", "note": first, field: sent}, {"node": "b", "note": second, field: behind}]
     assert verdict(written(tmp_path / "run.jsonl", "\n".join(map(json.dumps, lines)))) == expected
 
 
-@pytest.mark.parametrize(("pair", "expected"), [("peer=2", WARNED), ("retries=2 bytes_sent=0", ACCEPTED)])
+@pytest.mark.parametrize(("pair", "expected"), [("peer=2", DOUBTED), ("retries=2 bytes_sent=0", ACCEPTED)])
 def test_number_names_a_node_only_after_a_label(tmp_path, pair, expected):
     assert verdict(written(tmp_path / "run.log", f"node=1 lc=3 {pair}; node=2 lc=1; node=2 lc=2")) == expected
 
@@ -82,13 +82,13 @@ LOOKS_LIKE_A_MESSAGE = {
     "thread": ("node=1 thread=2 lc=3; node=2 thread=1 lc=1", ACCEPTED),
     "key": ("node=a op=put key=b lc=3; node=b op=put key=a lc=1", ACCEPTED),
     "article": ('node=a lc=3; node=b msg="wrote a batch" lc=1', ACCEPTED),
-    "labelled_letter": ('node=a lc=3; node=b msg="ping to a again" lc=1', WARNED),
+    "labelled_letter": ('node=a lc=3; node=b msg="ping to a again" lc=1', DOUBTED),
     "only_node": ('node=a note="request was received" lc=1; node=a note=works lc=2', ACCEPTED),
 }
 
 
 @pytest.mark.parametrize(("text", "expected"), LOOKS_LIKE_A_MESSAGE.values(), ids=LOOKS_LIKE_A_MESSAGE)
-def test_line_that_cannot_be_of_a_message_gives_no_warning(tmp_path, text, expected):
+def test_line_that_cannot_be_of_a_message_raises_no_doubt(tmp_path, text, expected):
     assert verdict(written(tmp_path / "run.log", text)) == expected
 
 
@@ -107,7 +107,7 @@ HYBRID = {
     "merges_without_a_tick": (f"{UNTICKED} 3 mid=o", {}, REJECTED),
     "may_merge_without_a_tick": (f"{UNTICKED} 3 mid=o", {"ticks": "some"}, ACCEPTED),
     "must_still_merge": (f"{UNTICKED} 2 mid=o", {"ticks": "some"}, REJECTED),
-    "in_flight_at_the_start": ("b recv 2 from=a; a send 5 to=b", {}, WARNED),
+    "in_flight_at_the_start": ("b recv 2 from=a; a send 5 to=b", {}, DOUBTED),
     "complete": ("b recv 2 from=a; a send 5 to=b", {"complete": True}, REJECTED),
     "far_from_its_time": ("a send 1 mid=m ts=900; b recv 2 mid=m ts=901", {"skew": 5}, REJECTED),
 }
@@ -154,7 +154,7 @@ HYBRID_SCHEMES = {
     "physical_time_catches_up": (f"{BEFORE}; b send 45,0 mid=n", REJECTED),
     "physical_time_equals": (f"{BEFORE}; b local 40,0", REJECTED),
     "jump_to_another_time": (f"{BEFORE}; b send 45,1 mid=n", REJECTED),
-    "read_after_send": (ANEW, WARNED),
+    "read_after_send": (ANEW, DOUBTED),
     "read_after_send_at_one_node": (f"{ANEW}; {TEXTBOOK}", REJECTED),
     "behind_the_line_before_the_send": (ANEW.replace("30,0", "40,1"), REJECTED),
     "no_sign_of_a_merge": (ANEW.replace("40,1", "40,0"), REJECTED),
@@ -188,20 +188,20 @@ SCHEMES = {
     "multicast": (CAST, ACCEPTED),
     "multicast_by_its_receivers": (f"{CAST}; a deliver 1,1,0 mid=n".replace("deliver", "recv"), ACCEPTED),
     "multicast_by_its_word": (UNICAST.replace("send", "broadcast"), ACCEPTED),
-    "unicast": (UNICAST, WARNED),
-    "one_delivery_ticks": (f"{CAST}; a deliver 2,1,0 mid=n", WARNED),
-    "local_event_ticks": (f"{CAST}; a local 2,0,0", WARNED),
-    "one_send_stands_still": (f"{CAST}; c send 1,1,0 mid=o", WARNED),
-    "first_send_at_zero": (f"a send 0,0,0 mid=k; {CAST}", WARNED),
+    "unicast": (UNICAST, DOUBTED),
+    "one_delivery_ticks": (f"{CAST}; a deliver 2,1,0 mid=n", DOUBTED),
+    "local_event_ticks": (f"{CAST}; a local 2,0,0", DOUBTED),
+    "one_send_stands_still": (f"{CAST}; c send 1,1,0 mid=o", DOUBTED),
+    "first_send_at_zero": (f"a send 0,0,0 mid=k; {CAST}", DOUBTED),
     "delivery_is_behind": (f"{CAST}; a deliver 1,0,0 mid=n", REJECTED),
-    "delivery_counts_too_much": (f"{CAST}; c send 1,1,1 mid=o; a deliver 1,1,1 mid=n", WARNED),
+    "delivery_counts_too_much": (f"{CAST}; c send 1,1,1 mid=o; a deliver 1,1,1 mid=n", DOUBTED),
     "version_vectors": (VERSIONS, ACCEPTED),
     "writes_by_another_name": (VERSIONS.replace("local", "put"), ACCEPTED),
-    "one_local_event_stands_still": (f"{VERSIONS}; b local 1,1", WARNED),
-    "one_send_ticks": (f"{VERSIONS}; b send 1,2 mid=n", WARNED),
-    "version_counts_too_much": (f"{VERSIONS}; a send 1,0 mid=n; a local 2,0; b recv 2,1 mid=n", WARNED),
-    "never_ticks": ("a send 0,0 mid=m; b recv 0,0 mid=m; b send 0,0 mid=n", WARNED),
-    "lamport_clock": ("a local 1; a send 1 mid=m; b recv 2 mid=m", WARNED),
+    "one_local_event_stands_still": (f"{VERSIONS}; b local 1,1", DOUBTED),
+    "one_send_ticks": (f"{VERSIONS}; b send 1,2 mid=n", DOUBTED),
+    "version_counts_too_much": (f"{VERSIONS}; a send 1,0 mid=n; a local 2,0; b recv 2,1 mid=n", DOUBTED),
+    "never_ticks": ("a send 0,0 mid=m; b recv 0,0 mid=m; b send 0,0 mid=n", DOUBTED),
+    "lamport_clock": ("a local 1; a send 1 mid=m; b recv 2 mid=m", DOUBTED),
 }
 
 
@@ -219,7 +219,7 @@ def test_scheme_is_an_assumption_that_ticks_overrules(text):
 @pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(1), *further_seeds(1, 10)])
 @pytest.mark.parametrize("program", ["causal_multicast", "version_vectors", *FAULTY])
-def test_only_the_two_schemes_pass_without_a_warning(program, seeds):
+def test_only_the_two_schemes_pass_without_a_doubt(program, seeds):
     found = {verdict(records(simulate(program, seed), habit)) for seed in seeds for habit in HABITS[:3]}
     assert ACCEPTED not in found if program in FAULTY else found == {ACCEPTED}
 
@@ -230,7 +230,7 @@ RESENDS = {
     "later": (f"{FIRST}; a local 3; {FIRST}; b recv 3 mid=m1; b recv 4 mid=m1", ACCEPTED),
     "receive_is_behind": (f"{FIRST}; {FIRST}; b recv 1 mid=m1", REJECTED),
     "other_timestamp": (f"{FIRST}; a local 4; a send 3 to=b mid=m1; b recv 5 mid=m1", REJECTED),
-    "other_id": (f"{FIRST}; a send 2 to=b mid=m2; b recv 3 mid=m1", WARNED),
+    "other_id": (f"{FIRST}; a send 2 to=b mid=m2; b recv 3 mid=m1", DOUBTED),
     "other_receiver": (f"{FIRST}; a local 3; a send 2 to=c mid=m1; b recv 3 mid=m1; c recv 3 mid=m1", ACCEPTED),
     "other_receiver_is_behind": (
         f"{FIRST}; a local 3; a send 2 to=c mid=m1; b recv 3 mid=m1; c recv 1 mid=m1",
@@ -245,7 +245,7 @@ RESENDS = {
         f"{FIRST}; b recv 3 mid=m1; b send 4 to=a mid=m1; a recv 5 mid=m1; {FIRST}",
         REJECTED,
     ),
-    "clock_is_the_id": ("a send 2 to=b; a send 2 to=b; b recv 3 msg_clock=2", WARNED),
+    "clock_is_the_id": ("a send 2 to=b; a send 2 to=b; b recv 3 msg_clock=2", DOUBTED),
 }
 
 
@@ -284,12 +284,12 @@ def test_held_back_receive_under_templates(tmp_path, case, expected):
 SWAPPED = "a send 1 mid=m thread=x; b recv 2 mid=m thread=y; b send 3 mid=n thread=x; a recv 4 mid=n thread=y"
 VECTORS = "a send 1,0 mid=m; b recv 1,2 mid=m"
 LATE = {
-    "threads": (f"{SWAPPED}; a send 2 mid=o thread=x", WARNED),
+    "threads": (f"{SWAPPED}; a send 2 mid=o thread=x", DOUBTED),
     "one_thread": (f"{SWAPPED}; a send 2 mid=o thread=y", REJECTED),
     "no_thread": ("a send 1 mid=m; b recv 3 mid=m; b local 2", REJECTED),
     "repeated_clock": (f"{SWAPPED}; a local 1 thread=z", REJECTED),
     "behind_its_send": (f"{SWAPPED}; a recv 2 mid=n thread=z", REJECTED),
-    "vectors": (f"{VECTORS}; b local 0,1", WARNED),
+    "vectors": (f"{VECTORS}; b local 0,1", DOUBTED),
     "vector_repeats_its_count": (f"{VECTORS}; b local 1,3; b local 1,2", REJECTED),
     "vector_goes_back_in_any_order": (f"{VECTORS}; b local 0,4; b local 1,3", REJECTED),
     "vector_is_doubtful_in_order": (f"{VECTORS}; a local 2,0; b local 2,4; b local 1,3", REJECTED),
@@ -308,17 +308,17 @@ def test_some_ticks_do_not_excuse_a_late_line_with_a_repeated_clock():
 def test_thread_can_be_stated(tmp_path):
     lines = log(LATE["threads"][0].replace("thread=", "lane="))
     assert "thread" in causality(dscheck.verify(lines)).reason
-    assert verdict(lines, fields={"thread": "lane"}) == WARNED
+    assert verdict(lines, fields={"thread": "lane"}) == DOUBTED
     trace = written(tmp_path / "run.log", "a/x posts at 1; b/y takes at 3; b/x posts at 2")
     words = {"{node}/{thread} posts at {lc}": "send", "{node}/{thread} takes at {lc}": "recv"}
-    assert verdict(trace, words=words) == WARNED
+    assert verdict(trace, words=words) == DOUBTED
 
 
 OTHERS = "c local 0,0,1; c send 0,0,2; b recv 1,1,0; a recv 2,0,2; a send 3,0,2; c recv 3,0,3"
 PONGS = "b send 1,2 to=a mid=pong; a recv 3,2 from=b mid=pong; b send 1,3 to=a mid=pong; a recv 4,3 from=b mid=pong"
 UNREAD = {
-    "no_line": (OTHERS, WARNED),
-    "line_of_unknown_kind": (f"a checkpoint 1,0,0; {OTHERS}", WARNED),
+    "no_line": (OTHERS, DOUBTED),
+    "line_of_unknown_kind": (f"a checkpoint 1,0,0; {OTHERS}", DOUBTED),
     "local_event": (f"a local 1,0,0; {OTHERS}", REJECTED),
     "only_message_of_its_name": (f"a send 2,0 to=b mid=ping; b recv 1,1 from=a mid=ping; {PONGS}", REJECTED),
     "another_receive_is_behind": (f"{OTHERS}; b recv 1,2,0", REJECTED),
@@ -378,8 +378,8 @@ def test_other_forms_of_a_hybrid_clock(tmp_path, form):
         assert verdict(written(tmp_path / "run.jsonl", "\n".join(lines))) == expected
 
 
-@pytest.mark.parametrize(("event", "expected"), [("sent", WARNED), ("works", ACCEPTED)])
-def test_mapped_clocks_without_kinds_warn_of_messages(tmp_path, event, expected):
+@pytest.mark.parametrize(("event", "expected"), [("sent", DOUBTED), ("works", ACCEPTED)])
+def test_mapped_clocks_without_kinds_are_doubted_if_lines_show_messages(tmp_path, event, expected):
     table = written(tmp_path / "run.csv", f"who,what,counter; a,{event},5; a,rests,6; b,rests,1")
     mapping = written(tmp_path / "run.map", "node = who; action = what; lc = counter")
     assert verdict(table, mapping=mapping) == expected
@@ -387,7 +387,7 @@ def test_mapped_clocks_without_kinds_warn_of_messages(tmp_path, event, expected)
 
 @pytest.mark.parametrize(
     ("first", "second", "expected"),
-    [("thread=y", "thread=x", WARNED), ("thread=y", "thread=y", REJECTED), ("seq=1 tid=y", "seq=2 tid=x", REJECTED)],
+    [("thread=y", "thread=x", DOUBTED), ("thread=y", "thread=y", REJECTED), ("seq=1 tid=y", "seq=2 tid=x", REJECTED)],
 )
 def test_late_line_with_the_fields_of_dscheck(tmp_path, first, second, expected):
     text = f"node=a kind=send msg=m lc=1; node=b kind=recv msg=m lc=3 {first}; node=b kind=send msg=n lc=2 {second}"
@@ -417,6 +417,6 @@ def test_versions_are_still_checked_beside_hybrid_clocks(tmp_path, last, expecte
     assert verdict(written(tmp_path / "run.jsonl", "\n".join(map(json.dumps, lines)))) == expected
 
 
-def test_unread_messages_beside_versions_give_a_warning():
+def test_unread_messages_beside_versions_raise_a_doubt():
     lines = [{**line, "vv": {"a": 1}} for line in hybrid("a put 2; a send 3 mid=m; b recv 1 mid=m")]
-    assert verdict(lines) == WARNED
+    assert verdict(lines) == DOUBTED

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 import dscheck
 from dscheck.cli.convert import convert
-from tests.support.fixtures.clock_logs import ACCEPTED, REJECTED, UNKNOWN, WARNED, causality, log, verdict, written
+from tests.support.fixtures.clock_logs import ACCEPTED, DOUBTED, REJECTED, UNKNOWN, causality, log, verdict, written
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import one_healthy
 from tests.support.generators.clock_runs import CORRECT, FAULTY, HABITS, records, simulate
@@ -23,7 +23,7 @@ THIRD = "b local 0,1,0; a send 1,0,0 to=b mid=m; a local 2,0,0; c local 0,0,1"
 MERGES = {
     "exact": (f"{START}; b recv 1,2 from=a mid=m", ACCEPTED),
     "list_not_copied": (f"{START}; b recv 2,2 from=a mid=m", REJECTED),
-    "own_entry_jumps": (f"{START}; b recv 2,3 from=a mid=m", WARNED),
+    "own_entry_jumps": (f"{START}; b recv 2,3 from=a mid=m", DOUBTED),
     "send_not_logged": (f"{START}; b recv 1,2 from=a mid=m; b recv 2,3 from=a mid=x", ACCEPTED),
     "first_event": ("a send 1,0 to=b mid=m; a local 2,0; b recv 2,1 from=a mid=m", ACCEPTED),
     "restart": (f"{START}; b restart -; b recv 2,2 from=a mid=m", ACCEPTED),
@@ -31,26 +31,26 @@ MERGES = {
     "receive_without_clock": (f"{START}; b recv 1,2 from=a mid=m; b recv - from=a mid=x; b local 2,3", ACCEPTED),
     "overtaken": (f"{NO_IDS}; b recv 3,2 from=a; b recv 3,3 from=a", ACCEPTED),
     "no_send_gives_it": (f"{NO_IDS}; b recv 2,2 from=a", REJECTED),
-    "sender_has_gap": (f"{NO_IDS}; a local 5,0; b recv 2,2 from=a", WARNED),
+    "sender_has_gap": (f"{NO_IDS}; a local 5,0; b recv 2,2 from=a", DOUBTED),
     "send_in_the_gap": (f"{NO_IDS}; a local 5,0; b recv 4,2 from=a", ACCEPTED),
-    "send_of_unknown_name": (f"{NO_IDS}; a gossip 4,0; b recv 4,2 from=a", WARNED),
+    "send_of_unknown_name": (f"{NO_IDS}; a gossip 4,0; b recv 4,2 from=a", DOUBTED),
     "any_sender": (f"{ANONYMOUS}; b recv 0,2,1", ACCEPTED),
-    "two_senders_at_once": (f"{ANONYMOUS}; b recv 1,2,1", WARNED),
-    "heartbeat_of_a_third_node": (f"{THIRD}; b recv 1,2,1 from=a mid=m", WARNED),
-    "heartbeat_of_a_third_node_without_ids": (f"{NO_IDS}; c local 0,0,1; b recv 1,2,1 from=a", WARNED),
+    "two_senders_at_once": (f"{ANONYMOUS}; b recv 1,2,1", DOUBTED),
+    "heartbeat_of_a_third_node": (f"{THIRD}; b recv 1,2,1 from=a mid=m", DOUBTED),
+    "heartbeat_of_a_third_node_without_ids": (f"{NO_IDS}; c local 0,0,1; b recv 1,2,1 from=a", DOUBTED),
     "count_that_no_node_has_logged": (f"{THIRD}; b recv 1,2,2 from=a mid=m", REJECTED),
     "sender_knows_the_third_node_later": (f"{THIRD}; a sync 2,0,1; b recv 2,2,1 from=a mid=m", REJECTED),
     "sender_knows_more_at_that_count": (f"{THIRD}; a sync 2,0,1; b recv 2,2,0 from=a mid=m", REJECTED),
-    "local_merges_a_logged_vector": (f"{EXCHANGE}; b local 2,2", WARNED),
+    "local_merges_a_logged_vector": (f"{EXCHANGE}; b local 2,2", DOUBTED),
     "local_ticks_every_entry": (f"{EXCHANGE}; b local 3,2", REJECTED),
     "send_ticks_every_entry": (f"{EXCHANGE}; b send 3,2 to=a mid=n", REJECTED),
     "other_line_merges": (f"{EXCHANGE}; b sync 2,2", ACCEPTED),
-    "silent_heartbeats": (f"{EXCHANGE}; b local 2,2; a send 3,0 mid=n; a local 4,0; b recv 4,3 mid=n", WARNED),
+    "silent_heartbeats": (f"{EXCHANGE}; b local 2,2; a send 3,0 mid=n; a local 4,0; b recv 4,3 mid=n", DOUBTED),
     "first_send_at_zero": ("b local 0,1; a send 0,0 to=b mid=m; b recv 1,2 from=a mid=m", ACCEPTED),
     "other_sender_stands_still": (f"{START}; c local 0,0,1; c send 0,0,1 to=a; b recv 2,2 from=a mid=m", REJECTED),
     "copy_exact": ("c local 0,0,1; a send 1,0,0 to=b mid=m; a send 1,0,0 to=c mid=n; c recv 1,0,2 mid=n", ACCEPTED),
     "copy_not_merged": (f"{EXCHANGE}; a send 3,0 to=b mid=n; a send 3,0 to=c mid=o; c recv 0,0,1 mid=o", REJECTED),
-    "each_knows_the_other": (f"{EXCHANGE}; c local 0,2,1; b sync 1,2,1", WARNED),
+    "each_knows_the_other": (f"{EXCHANGE}; c local 0,2,1; b sync 1,2,1", REJECTED),
 }
 
 
@@ -59,24 +59,24 @@ def test_vector_may_not_know_too_much(text, expected):
     assert verdict(log(text)) == expected
 
 
-@pytest.mark.parametrize(("clock", "with_some"), [("2,2,0", WARNED), ("1,2,2", REJECTED)])
+@pytest.mark.parametrize(("clock", "with_some"), [("2,2,0", DOUBTED), ("1,2,2", REJECTED)])
 def test_some_ticks_excuse_only_a_merge_with_logged_vectors(clock, with_some):
     lines = log(f"{THIRD}; b recv {clock} from=a mid=m")
     assert [verdict(lines, ticks=ticks) for ticks in (None, "every", "some")] == [REJECTED, REJECTED, with_some]
-    assert ('ticks="some"' in str(dscheck.verify(lines))) == (with_some == WARNED)
+    assert ('ticks="some"' in str(dscheck.verify(lines))) == (with_some == DOUBTED)
 
 
 PAIR = "a send 1 to=b mid=m; b recv 2 from=a mid=m"
 TICKS = {  # the verdicts without the option, with `every` and with `some`
-    "send": (f"{PAIR}; b send 2 to=a mid=n", WARNED, REJECTED, ACCEPTED),
-    "local": (f"{PAIR}; b INTERNAL 2", WARNED, REJECTED, ACCEPTED),
+    "send": (f"{PAIR}; b send 2 to=a mid=n", DOUBTED, REJECTED, ACCEPTED),
+    "local": (f"{PAIR}; b INTERNAL 2", DOUBTED, REJECTED, ACCEPTED),
     "repeating_line": (f"{PAIR}; b status 2", ACCEPTED, ACCEPTED, ACCEPTED),
     "lamport_receive": (f"b local 2; {PAIR}; a send 5 mid=n; b recv 6 mid=n", REJECTED, REJECTED, ACCEPTED),
     "behind_its_send": ("b local 2; a send 3 mid=m; b recv 2 mid=m", REJECTED, REJECTED, REJECTED),
     "multicast": (f"{PAIR}; b send 3 to=a; b status 3; b send 3 to=c", ACCEPTED, ACCEPTED, ACCEPTED),
-    "same_receiver_twice": (f"{PAIR}; b send 3 to=a; b send 3 to=a", WARNED, REJECTED, ACCEPTED),
-    "copy_with_another_vector": (f"{EXCHANGE}; b send 1,2 to=a; b send 2,2 to=c", WARNED, REJECTED, ACCEPTED),
-    "vector_receive": (f"{START}; b recv 1,1 from=a mid=m", WARNED, REJECTED, ACCEPTED),
+    "same_receiver_twice": (f"{PAIR}; b send 3 to=a; b send 3 to=a", DOUBTED, REJECTED, ACCEPTED),
+    "copy_with_another_vector": (f"{EXCHANGE}; b send 1,2 to=a; b send 2,2 to=c", DOUBTED, REJECTED, ACCEPTED),
+    "vector_receive": (f"{START}; b recv 1,1 from=a mid=m", DOUBTED, REJECTED, ACCEPTED),
 }
 
 
@@ -169,7 +169,7 @@ def test_unreadable_line_of_the_receiver_excuses_no_send(tmp_path):
 def test_ticks_decide_about_a_sentence_that_repeats_the_clock(tmp_path):
     trace = written(tmp_path / "run.log", "a posts to b at 1; b takes from a at 2; b posts to a at 2")
     found = [verdict(trace, words=POSTS, ticks=ticks) for ticks in (None, "every", "some")]
-    assert found == [WARNED, REJECTED, ACCEPTED]
+    assert found == [DOUBTED, REJECTED, ACCEPTED]
 
 
 STILL = f"{PAIR}; b send 2 to=a mid=n"
@@ -284,7 +284,7 @@ def test_ticks_reach_the_check_beside_rules(tmp_path):
     assert verdict(trace, rules=rules, ticks="every") == REJECTED
 
 
-@pytest.mark.parametrize(("last", "expected"), [("[3, 3]", WARNED), ("[3, 1]", UNKNOWN)])
+@pytest.mark.parametrize(("last", "expected"), [("[3, 3]", ACCEPTED), ("[3, 1]", UNKNOWN)])
 def test_clocks_beside_unread_messages(tmp_path, last, expected):
     out, back = (f"2026-03-03 12:00:01 [{verb}] Note" for verb in ("SENT", "DELIVERED"))
     first = f"{back} P1 → P0, VC=[1, 1]; {out} P0 → P1, VC=[2, 1]; {back} P1 → P0, VC={last}"
@@ -293,13 +293,13 @@ def test_clocks_beside_unread_messages(tmp_path, last, expected):
 
 
 @pytest.mark.second_tier
-def test_ticks_reach_a_converted_trace_and_the_warning_quotes_its_line(tmp_path):
+def test_ticks_reach_a_converted_trace_and_the_doubt_quotes_its_line(tmp_path):
     trace = json_lines(tmp_path / "run.json.log", log(f"{PAIR}; b internal 2"))
-    (warning,) = causality(dscheck.verify(trace)).warnings
-    assert trace.read_text("utf-8").splitlines()[-1] in warning.reason
+    (doubt,) = causality(dscheck.verify(trace)).doubts
+    assert trace.read_text("utf-8").splitlines()[-1] in doubt.reason
     converted = tmp_path / "converted.jsonl"
     assert CliRunner().invoke(convert, [str(trace), "-o", str(converted)]).exception is None
-    assert [verdict(converted, ticks=ticks) for ticks in (None, "every", "some")] == [WARNED, REJECTED, ACCEPTED]
+    assert [verdict(converted, ticks=ticks) for ticks in (None, "every", "some")] == [DOUBTED, REJECTED, ACCEPTED]
 
 
 @pytest.mark.second_tier
@@ -314,7 +314,7 @@ def test_correct_program_is_not_rejected(program, seeds):
         if is_vector or program not in ("version_vectors", "causal_multicast")
     }
     assert REJECTED not in found.values(), found
-    assert {ACCEPTED, WARNED} & set(found.values())
+    assert {ACCEPTED, DOUBTED} & set(found.values())
     if program in ("textbook", "multicast_per_receiver", "restart", "unlogged_local_events"):
         assert set(found.values()) == {ACCEPTED}, found
 
@@ -351,7 +351,7 @@ def test_wrong_merges_agree_with_the_oracle(habit, seeds):
         for lines in runs:
             finding = causality(dscheck.verify(records(lines, habit)))
             wrong = sorted(lines.index(line) + 1 for line in wrong_merges(lines, has_ids=habit == "ids"))
-            if finding.kind == "knows too much":
+            if finding.kind == "knows too much" and not finding.doubts:
                 count = re.search(r"first of (\d+)", finding.reason)
                 assert (finding.core[0].place.line, int(count[1]) if count else 1) == (wrong[0], len(wrong)), lines
                 compared += 1

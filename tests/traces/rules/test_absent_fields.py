@@ -1,4 +1,4 @@
-"""The warning about a rule whose `!= none` excludes every event."""
+"""The doubt about a rule whose `!= none` excludes every event."""
 
 import pytest
 
@@ -10,7 +10,7 @@ TOO_LARGE = "forall j in job: not exists d in done: d.id == j.id and d.size != n
 
 
 @pytest.mark.parametrize(
-    ("rule", "pairs", "warns"),
+    ("rule", "pairs", "is_doubted"),
     one_healthy(
         [
             (TOO_LARGE, "", True),
@@ -33,8 +33,8 @@ TOO_LARGE = "forall j in job: not exists d in done: d.id == j.id and d.size != n
         False,
     ),
 )
-def test_rule_warns_if_a_violation_needs_an_absent_field(tmp_path, rule, pairs, warns):
+def test_rule_is_doubted_if_a_violation_needs_an_absent_field(tmp_path, rule, pairs, is_doubted):
     (tmp_path / "run.log").write_text(f'msg="job 1"\nmsg="done 1" {pairs}\n', "utf-8")
     (tmp_path / "rules.dsc").write_text(f"{EVENTS}rule r: {rule}\n", "utf-8")
     (finding,) = dscheck.verify(tmp_path / "run.log", rules=tmp_path / "rules.dsc").traces[0].answered
-    assert (finding.outcome, bool(finding.warnings)) == ("accepted", warns)
+    assert (finding.outcome, bool(finding.doubts)) == ("unknown" if is_doubted else "accepted", is_doubted)

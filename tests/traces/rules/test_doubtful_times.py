@@ -35,7 +35,7 @@ TRACE = Trace("t", "native", "", TraceHeader(), EVENTS, has_header=True)
 )
 def test_doubt_of_the_reader_prevents_an_acceptance(tmp_path, formula, doubts, outcome):
     (tmp_path / "rules.dsc").write_text(f"rule r: {formula}", "utf-8")
-    report = dscheck.verify(replace(TRACE, **doubts), rules=tmp_path / "rules.dsc")
+    report = dscheck.verify(replace(TRACE, **doubts), rules=tmp_path / "rules.dsc", assume=["untested-end"])
     assert report.traces[0].findings[0].outcome == outcome
 
 

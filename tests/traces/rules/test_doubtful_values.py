@@ -68,8 +68,8 @@ def of_records(folder, formula, events, **header):
         ("len(p) > 0", "a action=p", {"gaps": True}, "gaps"),
         ("forall a, b in p: a == b or a.v != b.v", 'a action=p v="1.1"; a action=p v="1.10"', {}, "different ids"),
         (
-            "count(e in p if not cut_short(e, 5s, q)) == 0",
-            "a action=start ts=1; a action=p ts=8; a action=q ts=9",
+            "count(e in p if not cut_short(e, 5s, q)) == 1",
+            "a action=p ts=1; a action=p ts=8; a action=q ts=9",
             {"clock": {"unit": "s"}},
             "--finished",
         ),

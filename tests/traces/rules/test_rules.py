@@ -445,7 +445,7 @@ def test_unmatched_wording_is_listed_with_its_nearest_template(tmp_path: Path) -
     rules = DONE + 'optional event lost = "worker {_} lsot"\n' + ONCE
     with fast_path(AT_ONCE):
         report = verified(tmp_path, rules, "Task 7 succeeded ; worker 2 lost ; stopped")
-    assert report.ok
+    assert report.outcome == "unknown"
     assert any("worker {_} lost" in note for note in report.traces[0].notes)
 
 

@@ -35,6 +35,7 @@ def finding(folder, log, rules, **options):
     return report.traces[0].findings[0]
 
 
+SLOW = "@0 a asks ; @1 a gets it ; @5 a asks ; @9 the test is over"
 CASES = {
     "stopped while busy": (BUSY, {}, "accepted"),
     "finished": (BUSY, {"finished": True}, "rejected"),
@@ -42,7 +43,7 @@ CASES = {
     "no grace": ("a asks", {"constants": {"GRACE": "0s"}}, "rejected"),
     "older than the grace": ("@0 a asks ; @9 the test is over", {}, "rejected"),
     "older, without a stop": ("@0 a asks ; @8 b asks ; @9 b gets it", {}, "rejected"),
-    "longer grace": ("@0 a gets it ; @5 a asks ; @9 the test is over", {"constants": {"GRACE": "5s"}}, "accepted"),
+    "longer grace": (SLOW, {"constants": {"GRACE": "5s"}}, "accepted"),
     "deadlock ends the log": ("@0 a asks ; @1 a gets it ; @8 a asks", {}, "unknown"),
     "short run": ("@0 a asks ; @1 the test is over", {}, "unknown"),
     "stop without a time": ("@0 a asks ; @1 a gets it ; @8 a asks ; the test is over", {}, "unknown"),
@@ -72,12 +73,12 @@ def test_acceptance_lists_the_constants_and_counts_the_excused_events(tmp_path):
     found = finding(tmp_path, BUSY, SERVED, constants={"GRACE": "3s"})
     assert found.counts["excused events"] == 1
     assert any("GRACE = 3s" in text for text in found.assumptions)
-    assert not found.warnings
+    assert not found.doubts
 
 
-def test_acceptance_that_excuses_every_event_has_a_warning(tmp_path):
+def test_acceptance_that_excuses_every_event_is_doubted(tmp_path):
     found = finding(tmp_path, "@0 a gets it ; @8 a asks ; @9 the test is over", SERVED)
-    assert [warning.kind for warning in found.warnings] == ["all excused"]
+    assert [doubt.kind for doubt in found.doubts] == ["all excused"]
 
 
 @pytest.mark.parametrize(
@@ -128,7 +129,7 @@ def test_override_may_belong_to_the_spec_the_rules_or_both(tmp_path, constants, 
 
 @pytest.mark.second_tier
 def test_sidecar_sets_a_constant(tmp_path):
-    assert verified(tmp_path, "@0 a gets it ; @5 a asks ; @9 the test is over", SERVED).outcome == "rejected"
+    assert verified(tmp_path, SLOW, SERVED).outcome == "rejected"
     (tmp_path / "run.trace.toml").write_text('trace = "run.log"\nrules = "rules.dsc"\n[set]\nGRACE = "5s"\n', "utf-8")
     command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "run.trace.toml"]
     output = subprocess.run(command, capture_output=True, encoding="utf-8", cwd=tmp_path, check=False).stdout
@@ -172,7 +173,7 @@ def test_nodes_that_are_named_in_two_ways_are_reported(tmp_path):
     found = finding(tmp_path, log, rules + "rule own: forall v in view: as_node(v.leader) == v.node\n")
     assert (found.outcome, found.kind) == ("unknown", "node names")
     found = finding(tmp_path, log, FOLLOWS + "rule r: forall v in view: not exists u in up: u.node == v.node\n")
-    assert [warning.kind for warning in found.warnings] == ["node names"]
+    assert [doubt.kind for doubt in found.doubts] == ["node names"]
 
 
 @pytest.mark.parametrize(
@@ -241,7 +242,7 @@ def test_override_of_a_spec_spares_a_namesake_of_another_type(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("template", "line", "warns"),
+    ("template", "line", "is_doubted"),
     one_healthy(
         [
             ("Killed node {victim}", "*** killing node 4 ***", True),
@@ -256,11 +257,11 @@ def test_override_of_a_spec_spares_a_namesake_of_another_type(tmp_path):
         False,
     ),
 )
-def test_optional_template_that_nearly_matches_gets_a_warning(tmp_path, template, line, warns):
+def test_optional_template_that_nearly_matches_is_doubted(tmp_path, template, line, is_doubted):
     events = f'event up = "{{node}} joins"\nevent won = "{{node}} became LEADER"\noptional event rare = "{template}"\n'
     log = f"n1 joins ; n2 became LEADER ; {line}"
     found = finding(tmp_path, log, events + "rule r: len(rare) < len(up) + len(won)\n")
-    assert [warning.kind for warning in found.warnings] == ["mistyped template"] * warns
+    assert [doubt.kind for doubt in found.doubts] == ["mistyped template"] * is_doubted
 
 
 def test_log_without_timestamps_assumes_nothing_about_clocks(tmp_path):
@@ -300,28 +301,28 @@ def test_own_function_may_be_called_has_ended(tmp_path):
     assert finding(tmp_path, "a asks", rules).outcome == "rejected"
 
 
-@pytest.mark.parametrize(("is_finished", "warns"), [(False, False), (True, True)])
-def test_mistyped_template_gets_a_warning_only_if_its_rule_is_demanded(tmp_path, is_finished, warns):
+@pytest.mark.parametrize(("is_finished", "is_doubted"), [(False, False), (True, True)])
+def test_mistyped_template_is_doubted_only_if_its_rule_is_demanded(tmp_path, is_finished, is_doubted):
     rules = (
         EVENTS + 'optional event down = "killed node {n}"\nrule r: has_ended(stopped) implies len(down) < len(ask)\n'
     )
-    assert bool(finding(tmp_path, "a asks ; killing node 4", rules, finished=is_finished).warnings) == warns
+    assert bool(finding(tmp_path, "a asks ; killing node 4", rules, finished=is_finished).doubts) == is_doubted
 
 
 @pytest.mark.parametrize(
-    ("log", "premise", "warns"),
+    ("log", "premise", "is_doubted"),
     [
         ("a asks ; killed node a", "down == {}", True),
         ("a asks ; a gets it", "down == {}", False),
         ("a asks", "down != {}", False),
     ],
 )
-def test_end_of_a_run_that_a_crash_exempts_gets_a_warning(tmp_path, log, premise, warns):
+def test_end_of_a_run_that_a_crash_exempts_is_doubted(tmp_path, log, premise, is_doubted):
     rules = EVENTS + 'optional event down = "killed node {n}"\n'
     rules += f"rule r: has_ended(stopped) implies forall q in ask: {premise} implies next(q, reply, node) != {{}}\n"
     found = finding(tmp_path, log, rules, finished=True)
-    assert found.outcome == "accepted"
-    assert [warning.kind for warning in found.warnings] == ["all exempt"] * warns
+    assert found.outcome == ("unknown" if is_doubted else "accepted")
+    assert [doubt.kind for doubt in found.doubts] == ["all exempt"] * is_doubted
 
 
 def test_optional_event_need_not_meet_a_premise_about_itself(tmp_path):
@@ -329,4 +330,4 @@ def test_optional_event_need_not_meet_a_premise_about_itself(tmp_path):
     rules += "rule r: has_ended(stopped) implies forall f in failed: f.code == 503 implies exists q in ask: f -> q\n"
     found = finding(tmp_path, "a asks ; fails with 404", rules, finished=True)
     assert found.outcome == "accepted"
-    assert not found.warnings
+    assert not found.doubts

@@ -24,14 +24,14 @@ def test_a_column_operation_may_name_events(steps, outcome, tmp_path):
     assert dscheck.verify(tmp_path / "run.csv").outcome == outcome
 
 
-@pytest.mark.parametrize(("clock", "outcome"), [(6, "accepted"), (2, "rejected")])
-def test_messages_that_begin_late_excuse_a_line_without_a_tick(clock, outcome, tmp_path):
+@pytest.mark.parametrize(("clock", "outcome"), [(6, "unknown"), (2, "rejected")])
+def test_messages_that_begin_late_keep_a_line_without_a_tick_from_being_rejected(clock, outcome, tmp_path):
     lines = [f"node=c lc={tick} event=work" for tick in range(1, 300)]
     lines += ["node=a lc=5 event=work", "node=a lc=5 event=send to=b", f"node=b lc={clock} event=recv from=a"]
     (tmp_path / "run.log").write_text("\n".join(lines) + "\n", "utf-8")
     (finding,) = dscheck.verify(tmp_path / "run.log").traces[0].answered
     assert finding.outcome == outcome
-    assert {witness.node for witness in finding.core} == (set() if outcome == "accepted" else {"a", "b"})
+    assert {witness.node for witness in finding.core} == (set() if outcome == "unknown" else {"a", "b"})
 
 
 @TWINS

@@ -253,7 +253,7 @@ CLOCKS = {
     "a clock that goes back": (f"{PING}; b:local lamport=3", "rejected"),
     "a restart": (f"{PING}; b:restart; b:local lamport=1", "unknown -> rejected"),
     "a further run": ("a:send run=1 lamport=5; b:recv run=1 lamport=6; a:send run=2 lamport=1", "unknown"),
-    "a line without a tick": (f"{PING}; b:local lamport=6; b:local lamport=9", "accepted with a warning"),
+    "a line without a tick": (f"{PING}; b:local lamport=6; b:local lamport=9", "unknown"),
     "a receive without a tick": (f"b:local lamport=6; {PING}", "rejected"),
     "stamps": ("a:send to=b lamport=5; b:recv from=a lamport=5", "unknown"),
     "clocks before the update": (

@@ -186,7 +186,7 @@ VERDICTS = {
             '{"format": "dscheck-trace/1"} ; {"node": "a", "kind": "send", "msg": "m", "lamport": 5} ; '
             '{"node": "b", "kind": "recv", "msg": "m", "lamport": 2}'
         ),
-        "accepted: warning of unread clock",
+        "unknown: unread clock",
         "accepted",
     ),
     "unit of time": (
@@ -236,7 +236,7 @@ VERDICTS = {
             'event s = "{node} sends at {c}" as "lc={c}"\nevent r = "{node} receives at {c}" as "kind=recv lc={c}"\n',
         ),
         "unknown: missing field",
-        "accepted: warning of no message compared",
+        "unknown: no message compared",
     ),
     "silent replicas": (
         Input(
@@ -266,20 +266,10 @@ VERDICTS = {
         "unknown: live node",
         "accepted",
     ),
-    "uncaught exception": (TRACEBACK, "accepted: warning of uncaught exception", "accepted"),
+    "uncaught exception": (TRACEBACK, "unknown: uncaught exception", "accepted"),
     "mistyped templates": (
         Input("@1 job 1 failed", 'optional event bad = "job {id} faild"\nrule fine: len(bad) == 0\n'),
-        "accepted: warning of mistyped template",
-        "accepted",
-    ),
-    "unused overrides": (
-        Input(
-            "@1 job 1 ends",
-            'const MOST = 1\nevent end = "job {id} ends"\nrule few: len(end) <= MOST\n',
-            "",
-            {"constants": {"N": 3}},
-        ),
-        "accepted: warning of unused constant",
+        "unknown: mistyped template",
         "accepted",
     ),
     "nothing declared": (
@@ -312,11 +302,6 @@ VERDICTS = {
     ),
     "--finished": (Input(HANDOVER, HOLDS, options={"finished": True}), "unknown: end not checked", "accepted"),
     "--durations": (Input(HANDOVER, HOLDS, options={"durations": True}), "unknown: durations not checked", "accepted"),
-    "--strict": (
-        TRACEBACK._replace(options={"strict": True}),
-        "unknown: uncaught exception",
-        "accepted: warning of uncaught exception",
-    ),
 }
 # The rows that change only the explanation of a rejection.
 EXPLANATIONS = {

@@ -1,4 +1,4 @@
-"""Warns of rules that hold because a condition such as `e.size != none` excludes every event."""
+"""Doubts rules that hold because a condition such as `e.size != none` excludes every event."""
 
 from collections.abc import Iterator
 
@@ -13,13 +13,16 @@ from dscheck.language.rules.terms import (
     conjuncts,
     subterms,
 )
+from dscheck.traces.account import Cause
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt
 from dscheck.traces.finding import Omission
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.evaluating.columns import Log
 
 
 def absent_fields(log: Log, claim: Claim) -> Iterator[Omission]:
-    """Yield a warning for each kind of event that occurs, but never has the fields that a violation requires."""
+    """Yield a doubt for each kind of event that occurs, but never has the fields that a violation requires."""
     quantifiers = list(_quantifiers(claim.violation, is_negated=False))
     if claim.variable is not None:
         quantifiers.append(Quantified("exists", claim.variable, claim.violation))
@@ -33,7 +36,8 @@ def absent_fields(log: Log, claim: Claim) -> Iterator[Omission]:
         fields = [f"`{name}`" for name in sorted(names)]
         reason = f"No `{over}` has {' or '.join(fields)}, so `!= none` excludes them all from the rule."
         remedy = f"Log and capture {' and '.join(fields)}, or delete the rule."
-        yield Omission(FindingKind.ABSENT_FIELD, reason, remedy, place=log.event(log.members(over)[0]).place)
+        place = log.event(log.members(over)[0]).place
+        yield named_doubt(DoubtName.ABSENT_FIELD, FindingKind.ABSENT_FIELD, Cause.VACUOUS, reason, remedy, place)
 
 
 def _quantifiers(violation: Term, *, is_negated: bool) -> Iterator[Quantified]:

@@ -3,20 +3,27 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.level_names import LEVELS
+from dscheck.base.typos import is_typo
 from dscheck.base.wording import listed
 from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, subterms
-from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.account import Assumption, AssumptionKind, Cause
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.evaluating.columns import Log
 from dscheck.traces.rules.evaluating.levels import LevelTest, level_test
 from dscheck.traces.rules.evaluating.values import MISSING, used_codes
 from dscheck.traces.wording.event_descriptions import shortened
 
 _MAX_VALUES = 8
+_LABEL = lazy_pattern(r"\d+|(?<![a-z])[a-z](?![a-z])")
 
 
-def absent_strings(log: Log, violation: Term, events: Collection[str], *, is_accepted: bool) -> Iterator[Assumption]:
-    """Yield a note for each field that a rule compares with a string which never occurs.
+def with_absent_strings(finding: TraceFinding, log: Log, violation: Term, events: Collection[str]) -> TraceFinding:
+    """Note each field that a rule compares with a string which never occurs, and doubt one that nearly occurs.
 
     An acceptance gets notes only for forbidden strings. A typo in `e.state != "faild"` can hide a violation, but an
     unused alternative in `e.state == "ok" or e.state == "retry"` cannot.
@@ -24,6 +31,7 @@ def absent_strings(log: Log, violation: Term, events: Collection[str], *, is_acc
     Args:
         events: the declared names, which are known to be spelt correctly as an `action`.
     """
+    is_accepted = finding.outcome is TraceOutcome.ACCEPTED
     absent: defaultdict[Field, list[str]] = defaultdict(list)
     for term in _contributing(violation, is_negated=False) if is_accepted else subterms(violation):
         match term:
@@ -36,12 +44,36 @@ def absent_strings(log: Log, violation: Term, events: Collection[str], *, is_acc
                 is_string = value.text is not None and not value.is_number
                 names_event = field.name == "action" and value.text in events
                 if is_string and not names_event and codes.any() and log.values[value.text] not in codes:
-                    absent[field].append(f'"{value.text}"')
+                    absent[field].append(str(value.text))
+    named = {term.text for term in subterms(violation) if isinstance(term, Value)}
     for field, strings in absent.items():
-        texts = (log.values.texts[code] for code in used_codes(log.field_codes(field)).tolist() if code != MISSING)
+        texts = [log.values.texts[code] for code in used_codes(log.field_codes(field)).tolist() if code != MISSING]
         found = listed((f'"{shortened(text)}"' for text in texts), _MAX_VALUES)
-        note = f"`{field.name}` is never {' or '.join(dict.fromkeys(strings))}; its values are {found}."
-        yield Assumption(AssumptionKind.SCOPE, note)
+        never = " or ".join(f'"{string}"' for string in dict.fromkeys(strings))
+        note = f"`{field.name}` is never {never}; its values are {found}."
+        finding = assuming(finding, Assumption(AssumptionKind.SCOPE, note))
+        if is_accepted:
+            finding = with_doubts(finding, *_misspellings(field, strings, [one for one in texts if one not in named]))
+    return finding
+
+
+def _misspellings(field: Field, strings: Collection[str], values: Collection[str]) -> Iterator[Omission]:
+    for string in strings:
+        if near := next((value for value in values if _is_misspelt(string, value)), None):
+            seen = f'`{field.name}` is never "{string}", but it is "{shortened(near)}".'
+            remedy = "If that is meant, correct the rule."
+            yield named_doubt(DoubtName.MISSPELLING, FindingKind.MISSPELT_VALUE, Cause.SETUP, seen, remedy)
+
+
+def _is_misspelt(string: str, value: str) -> bool:
+    """Return whether two texts differ only in case or by one letter. `node1` and `node2` are different ids."""
+    string, value = string.casefold(), value.casefold()
+    if string == value:
+        return True
+    if not is_typo(string, value):
+        return False
+    # A digit or a lone letter, as in `zone-a`, tells the members of a family apart.
+    return _LABEL.findall(string) == _LABEL.findall(value)
 
 
 def _has_levels(log: Log, field: Field) -> bool:

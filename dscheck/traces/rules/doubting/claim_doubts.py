@@ -23,21 +23,21 @@ from dscheck.language.rules.terms import (
 )
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, DurationDoubt, as_doubt
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import (
-    Omission,
     TraceFinding,
     TraceOutcome,
     Witness,
     assuming,
     unconfirmed,
     unknown,
-    warned,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.doubting.absent_fields import absent_fields
-from dscheck.traces.rules.doubting.absent_strings import absent_strings
+from dscheck.traces.rules.doubting.absent_strings import with_absent_strings
 from dscheck.traces.rules.doubting.event_inventory import EventInventory
 from dscheck.traces.rules.doubting.readings import RuleReading
 from dscheck.traces.rules.doubting.undecided import undefined_terms, why_undecided
@@ -96,12 +96,10 @@ class ClaimDoubts:
         return doubts
 
     def qualified(self, finding: TraceFinding) -> TraceFinding:
-        """Add the assumptions and warnings to a finding, and doubt it if it may confuse the names of nodes."""
+        """Add the assumptions to a finding, and the doubts about absent fields, strings and the names of nodes."""
         events = {template.event for template in self._rules.templates}
-        is_accepted = finding.outcome is TraceOutcome.ACCEPTED
-        absent = absent_strings(self._log, self._claim.violation, events, is_accepted=is_accepted)
-        finding = warned(finding, *absent_fields(self._log, self._claim))
-        return self._unless_nodes_mismatch(assuming(finding, *self._assumptions(), *absent))
+        finding = with_doubts(assuming(finding, *self._assumptions()), *absent_fields(self._log, self._claim))
+        return self._unless_nodes_mismatch(with_absent_strings(finding, self._log, self._claim.violation, events))
 
     def _reading_doubts(self) -> Iterator[Gap]:
         for doubt in map(as_doubt, self._trace.unparsed):
@@ -222,7 +220,9 @@ class ClaimDoubts:
             return finding
         remedy = "If these are one node, capture `{node}` in the same way in all templates, as in `node{node}`."
         if finding.outcome is TraceOutcome.ACCEPTED:
-            return warned(finding, Omission(FindingKind.NODE_NAMES, problem, remedy))
+            return with_doubts(
+                finding, named_doubt(DoubtName.NODE_NAMES, FindingKind.NODE_NAMES, Cause.SETUP, problem, remedy)
+            )
         if not self._rules.node_fields:  # Nothing says that a number stands for a node, so these may be two.
             return assuming(finding, Assumption(AssumptionKind.IDENTITY, f"{problem} {remedy}"))
         return unconfirmed(finding, FindingKind.NODE_NAMES, Doubt(Cause.SETUP, problem, remedy))

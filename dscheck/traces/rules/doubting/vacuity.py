@@ -5,22 +5,24 @@ from dscheck.language.rules.terms import (
     CUT_SHORT,
     TRUE,
     Claim,
+    Operation,
     RuleFile,
     Variable,
+    free_variables,
     subterms,
     terms_of,
     uses,
 )
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.finding import (
     STOPPED_WHILE_BUSY,
     TESTED_EVENTS,
-    Omission,
     TraceFinding,
     accepted,
     limitations,
-    warned,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.doubting.claim_doubts import unknown_claim
@@ -85,9 +87,7 @@ class Acceptance:
         is_idle = claim.stop and exempt and not len(tested)
         if is_idle and reads_optional and all(len(log.members(one.over)) for one in bound):
             problem = "The end of the run was not tested, because the rule's premise exempts every event."
-            return warned(
-                finding, Omission(FindingKind.ALL_EXEMPT, problem, "End the run in a state that meets the premise.")
-            )
+            return _untested(finding, FindingKind.ALL_EXEMPT, problem, "End the run in a state that meets the premise.")
         return finding
 
     def _with_excuses(self, acceptance: TraceFinding) -> TraceFinding:
@@ -109,12 +109,23 @@ class Acceptance:
         finding = accepted(
             self._name, f"{acceptance.reason}; {phrase}", *limitations(STOPPED_WHILE_BUSY), counts=counts
         )
-        if excused < counts.get(TESTED_EVENTS, 1):
+        has_tested_some = excused < counts[TESTED_EVENTS] if TESTED_EVENTS in counts else self._has_older_event()
+        if has_tested_some:
             return finding
         problem = "It holds only because the run was stopped too early to tell."
-        return warned(
-            finding, Omission(FindingKind.ALL_EXCUSED, problem, "Let the run last longer, or pass --finished.")
-        )
+        remedy = "Let the run last longer. If it had come to rest, pass --finished."
+        return _untested(finding, FindingKind.ALL_EXCUSED, problem, remedy)
+
+    def _has_older_event(self) -> bool:
+        """Return whether the claim applies `cut_short` to some event that is too old to be excused."""
+        run = Evaluation(self._log, self._terms)
+        for term in self._terms:
+            match term:
+                case Operation("cut_short", (Variable() as event, *_)) if free_variables(term) == {event}:
+                    members = self._log.members(event.over)
+                    if not run.truth(term, run.each(event, members), len(members)).possible.all():
+                        return True
+        return False
 
     def _lack_of_neighbours(self, tested: Numbers) -> Doubt | None:
         """Return a doubt if `forall` excuses every event, as when `previous` is given the id of the row itself."""
@@ -129,3 +140,7 @@ class Acceptance:
         problem = f"The rule is vacuous: no `{anchor}` has a {function} `{neighbour}`."
         remedy = f"Correct the fields of `{function}`. If there need be none, write it with `not exists`."
         return Doubt(Cause.VACUOUS, problem, remedy)
+
+
+def _untested(acceptance: TraceFinding, kind: FindingKind, seen: str, remedy: str) -> TraceFinding:
+    return with_doubts(acceptance, named_doubt(DoubtName.UNTESTED_END, kind, Cause.VACUOUS, seen, remedy))

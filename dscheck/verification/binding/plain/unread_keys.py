@@ -493,8 +493,11 @@ def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
         if (rises and (jumps or is_of_nodes)) or (is_named and not _words(key) & _OF_OTHER_EVENTS):
             problem = f"`{key.source}` was not read, but its values look like those of a logical clock."
             clock = Suggestion(f"`{key.source}` is a logical clock", fields={field: key.source})
-            reason = "" if is_likely else "a counter of each node, such as an offset, looks the same"
-            yield checked(problem, clock, f"If it is none, pass --field {field}=null.", only_warns=reason)
+            remedy = f"If it is none, pass --field {field}=null."
+            if is_likely:
+                yield checked(problem, clock, remedy)
+            else:  # A counter of each node, such as an offset, looks the same.
+                yield checked(problem, clock, f"{remedy_of(clock)} {remedy}", name=DoubtName.UNREAD_CLOCK)
 
 
 def _has_own_entries(vectors: list[Any], key: Column, nodes: dict[int, str]) -> bool:

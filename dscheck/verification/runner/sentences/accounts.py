@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
@@ -11,12 +11,11 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import LineCounts, Place
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming, warned
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.entries import entry_of_text
-from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
+from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
 from dscheck.traces.logs.plain.unread_values import MAX_NAMED, UNREAD_KEYS, naming
 from dscheck.traces.logs.sentences.lines import Sampled
@@ -80,7 +79,6 @@ class _OfFile:
         self.bystanders = log.bystanders
         self.nodes = nodes_in([log])
         self.holders = {meaning: holders_in([log], meaning) for meaning, _ in _BEGINNINGS.values()}
-        self.bare_receive = next(_bare_receives(log), None)
         self.unnamed_release = log.unnamed_release
         self.surplus_release = log.surplus_release
 
@@ -188,11 +186,6 @@ class Account:
             text = f"A peer such as {shortened(peer)} ({place}) is not one node, and counts as not logged."
             remedy = "" if re.search("[ ,&+]", peer) else f" --node {peer}=NODE would name it."
             finding = assuming(finding, Assumption(AssumptionKind.SCOPE, text + remedy))
-        has_clocks = any(word.captures(field) for word in self._words for field in CLOCK_FIELDS)
-        if has_clocks and (receive := next(filter(None, (file.bare_receive for file in files)), None)):
-            problem = f"The receive at {receive} has no clock, so it was not compared with its send."
-            remedy = "Log its clock, and capture it as in the other templates."
-            finding = warned(finding, Omission(FindingKind.UNREAD_CLOCK, problem, remedy, place=receive))
         return finding
 
 
@@ -211,17 +204,6 @@ def _with_only_holder(finding: TraceFinding, files: Sequence[_OfFile]) -> TraceF
         return replace(finding, warnings=(*finding.warnings, warning))
     remedy = "If the other nodes use other words, add a template for them with --word."
     return with_doubts(finding, named_doubt(DoubtName.ONE_HOLDER, FindingKind.ONE_NODE, Cause.VACUOUS, problem, remedy))
-
-
-def _bare_receives(log: MatchedLog) -> Iterator[Place]:
-    """Yield the receives to which neither a capture nor a key gives a clock."""
-    bare = [word for word in log.words if word.meaning is Meaning.RECV and set(CLOCK_FIELDS).isdisjoint(word.names)]
-    if not bare:
-        return
-    for line in log.lines:
-        ranks = (rank_of_key(key, field) for key in line.record for field in (*CLOCK_FIELDS, "clock"))
-        if line.word in bare and all(rank is None for rank in ranks):
-            yield Place(log.file, line.number)
 
 
 def _for_templates(text: str) -> str:

@@ -4,7 +4,7 @@
     [DELIVERED] Note P1 → P0, VC=[3, 1]
 
 The readers find the key `VC`, and the vectors alone fit an execution. Only the words show that a merge is missing.
-So the lines are read again by a draft. If there is none that compares a receive, the pass gets a warning.
+So the lines are read again by a draft. If there is none that compares a receive, the pass is in doubt.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -13,10 +13,12 @@ from itertools import pairwise
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.checks.causality import uncompared_receives
+from dscheck.traces.doubts import with_doubts
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, warned
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
 from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
@@ -48,7 +50,7 @@ _KEY = lazy_pattern(r"[\w.-]+=")
 def unless_messages_are_unread(
     result: TraceResult, sources: Sequence[str | Trace], options: VerifyOptions, call: Call
 ) -> TraceResult:
-    """Settle the accepted clocks of a run against the drafted reading of its lines, or else warn of those lines.
+    """Settle the accepted clocks of a run against the drafted reading of its lines, or else doubt those lines.
 
     Raises:
         TraceError: a log cannot be read again.
@@ -80,12 +82,15 @@ def unless_messages_are_unread(
         if settled.statement:
             return with_suggestion(_with_clocks(result, settled.finding), suggestion, files, options)
         finding = settled.finding
-    is_compared = any(one.counts.get("messages") for one in rechecked)
-    is_warned = any(one.kind in _ABOUT_RECEIVES for one in finding.warnings)
+    if compared := [one for one in rechecked if one.counts.get("messages")]:
+        others = tuple(one for one in finding.doubts if one.kind != FindingKind.NO_MESSAGE_COMPARED)
+        of_draft = (doubt for one in compared for doubt in one.doubts)
+        return _with_clocks(result, with_doubts(replace(finding, doubts=others), *of_draft))
+    is_doubted = any(one.kind in _ABOUT_RECEIVES for one in finding.doubts)
     has_both_ends = result.nodes > 1 and not options.sends_only
-    if has_both_ends and not (is_compared or is_warned) and (place := _line_of_a_message(sample)):
+    if has_both_ends and not is_doubted and (place := _line_of_a_message(sample)):
         problem = f"No receive was compared with its send, although the line at {place} seems to be one of these."
-        finding = warned(finding, Omission(FindingKind.NO_MESSAGE_COMPARED, problem, _NAME_MESSAGES, place=place))
+        finding = with_doubts(finding, uncompared_receives(problem, _NAME_MESSAGES, place))
     return _with_clocks(result, finding)
 
 
