@@ -146,7 +146,7 @@ def test_the_time_in_extra_is_the_time_of_the_event(key, number, order, times, o
 
 @pytest.mark.parametrize("key", ["ts", "timestamp", "t"])
 @pytest.mark.parametrize(
-    ("ticks", "if_strict", "as_times"),
+    ("ticks", "outcome", "as_times"),
     tiered(
         [
             ((1, 2, 3, 7), "accepted", "accepted"),
@@ -155,12 +155,11 @@ def test_the_time_in_extra_is_the_time_of_the_event(key, number, order, times, o
         ]
     ),
 )
-def test_an_overlap_only_in_ticks_beside_real_times_is_a_warning(key, ticks, if_strict, as_times):
+def test_an_overlap_only_in_ticks_beside_real_times_is_a_doubt(key, ticks, outcome, as_times):
     records = [{**fields, key: tick} for fields, tick in zip(holds("a+ a- b+ b-"), ticks, strict=True)]
     dated = [{**fields, "time": f"2025-03-14T10:00:0{second}Z"} for second, fields in enumerate(records)]
     for log in as_log(records), dated:
-        assert dscheck.verify(log).outcome == "accepted"
-        assert dscheck.verify(log, strict=True).outcome == if_strict
+        assert dscheck.verify(log).outcome == outcome
         assert dscheck.verify(log, fields={"ts": key}).outcome == as_times
         assert dscheck.verify(log, fields={"ts": "time"}, strict=True).outcome == "accepted"
 
