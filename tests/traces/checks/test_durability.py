@@ -89,7 +89,9 @@ def test_loss_is_unknown_if_the_clocks_do_not_prove_the_order(tmp_path):
 def test_option_adds_the_check_to_isolation(tmp_path):
     recorded(*CASES["forgotten"][1:], stream_to=tmp_path / "history.jsonl")
     assert dscheck.verify(tmp_path / "history.jsonl", isolation="serializable", assume="only-null-reads").ok
-    report = dscheck.verify(tmp_path / "history.jsonl", isolation="serializable", durable=True)
+    report = dscheck.verify(
+        tmp_path / "history.jsonl", isolation="serializable", durable=True, assume="only-null-reads"
+    )
     outcomes = {finding.check: finding.outcome for finding in report.traces[0].findings}
     assert (outcomes["isolation"], outcomes["durability"]) == ("accepted", "rejected")
 

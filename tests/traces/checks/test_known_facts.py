@@ -173,7 +173,7 @@ WRITE, TWICE = ("w", 100, 110, "write", 1, None), ("w", 300, 310, "write", 2, No
             ([("r", 200, 210, "read", None, 7), WRITE, TWICE], {"skew": 80, "initial": None}, REJECTED),
             (
                 [("r", 110, 120, "read", None, None), WRITE],
-                {},
+                {"assume": "only-null-reads"},
                 ACCEPTED,
             ),  # at the same time: nothing says which came first
             (

@@ -240,7 +240,7 @@ def test_both_algorithms_for_transactions_agree(verify, monkeypatch, long_from, 
 
 @pytest.mark.second_tier
 def test_a_short_history_may_record_its_transactions_only_at_their_ends(verify):
-    events = [*transaction("a", ["w", "x", 7]), *transaction("b", ["r", "y", None])]
+    events = [*transaction("a", ["w", "x", 7]), *transaction("b", ["r", "x", 7])]
     events = [line | {"value": None} if line["kind"] == "invoke" else line for line in events]
     assert verify("linearizability", {}, events).outcome.value == "accepted"
 
@@ -380,6 +380,7 @@ UNTIMED = [*operation("b", "read", None), *operation("a", "write", 1)]
     [(TOTAL, CONCATENATED, None, True), (TOTAL, CONCATENATED, 30, False), ({"order": "causal"}, UNTIMED, None, True)],
 )
 def test_acceptance_by_the_order_of_the_lines_is_noted(header, events, skew, is_noted):
-    (result,) = dscheck.verify([{"format": "dscheck-trace/1", **header}, *events], skew=skew).traces
+    records = [{"format": "dscheck-trace/1", **header}, *events]
+    (result,) = dscheck.verify(records, skew=skew, assume="only-null-reads").traces
     assert result.outcome == "accepted"
     assert any("in real-time order" in note for note in result.assumptions) == is_noted
