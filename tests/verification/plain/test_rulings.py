@@ -311,7 +311,7 @@ NATIVE_FIELDS = {
     ),
     "a doubt about a claimed check": (
         "node=a kind=send msg_id=1 lamport=5; node=b kind=recv msg_id=1 lamport=5",
-        "accepted with a warning",
+        "unknown",
     ),
 }
 POOL = (
@@ -361,11 +361,11 @@ GUESSES = {
     ),
     "a message to oneself": (
         "node=a kind=send lc=1; node=a kind=recv lc=2; node=b kind=send lc=7",
-        "accepted with a warning",
+        "unknown",
     ),
     "a counter that ticks": (
         "node=a kind=send msg_id=m n=5; node=a kind=send msg_id=o n=6; node=b kind=recv msg_id=o n=3",
-        "accepted with a warning",
+        "unknown",
     ),
     "an offset": ("node=a kind=send msg_id=m offset=10; node=b kind=recv msg_id=m offset=3", "accepted"),
     "two threads on a host": (
