@@ -96,6 +96,7 @@ def assert_no_secret(text, where=""):
         "sent Bearer abchunter2",
         "/v1?api_key=hunter2&x=1",
         "token=hunter2",
+        "apiKey=hunter2",
         "app:hunter2@tcp(db:3306)/shop",
         "SECRET_KEY_BASE=hunter2",
         "AWS_SECRET_ACCESS_KEY=hunter2",

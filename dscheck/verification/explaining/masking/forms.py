@@ -9,22 +9,24 @@ from dscheck.base.lazy_pattern import lazy_pattern
 MASK = "***"
 CUT = "…"  # marks the place at which a text was shortened
 
+_KINDS_OF_KEY = ("api", "access", "account", "private", "auth", "signing", "encryption", "master")
 # Every form has one of these. Looking for them is far quicker than matching.
 _KEYWORDS = (
-    *("pass", "pwd", "secret", "credential", "key", "token", "authorization", "cookie", "bearer", "basic"),
+    *("pass", "pwd", "secret", "credential", "token", "authorization", "cookie", "bearer", "basic"),
     *("identified", "://", "@tcp(", "@unix(", "eyj", "ghp_", "gho_", "ghu_", "ghs_", "ghr_", "github_pat_", "glpat-"),
-    *("xox", "sk-", "sk_", "akia"),
+    *("xox", "sk-", "sk_", "akia", "_key", "-key", "private key"),
+    *(f"{kind}key" for kind in _KINDS_OF_KEY),
 )
 _ASSIGNS = r"""(?:\\*["'])?[ \t]*+(?:=>|:=|=(?!=)|:)[ \t]*+"""
 _QUOTED = r"""b?(?P<quote>\\*["'])(?P<quoted>(?:(?!(?P=quote))(?>\\.|.)){0,2000}?)(?:(?P=quote)|…\W*$|(?<! )…\s|$)"""
 # A comma or the like ends a value only if another pair, or nothing, follows.
-_WORD = r"""(?:\\*["'])?(?P<word>(?:[^\s,;&]|[,;&](?=\w++(?![=:])))++)"""
+_WORD = r"""(?:\\*["'])?(?P<word>(?>[^\s,;&]|[,;&](?=\w++(?![=:])))++)"""
 _VALUE = rf"(?:{_QUOTED}|{_WORD})"
 _CLOSING = "\"'`)]}>.:\\" + CUT  # These end a word, and belong to the text around it.
 # `pass: ` is how test frameworks report a success.
 _NAMES = (
     r"pass(?:word|wd|phrase|code)|pwd|(?<![a-z])pass(?!: )|secret(?:[_-]?key(?:_base)?)?|credentials?|token"
-    r"|(?:api|access|account|private|auth|signing|encryption|master)[_-]?key"
+    rf"|(?:{'|'.join(_KINDS_OF_KEY)})[_-]?key"
 )
 _FORMS = tuple(
     lazy_pattern(pattern, re.IGNORECASE | re.MULTILINE)
@@ -33,13 +35,13 @@ _FORMS = tuple(
         r"://(?P<word>(?=[^\s/@]*\d)[\w-]{16,}+)@",  # https://token@host, but not akka://system@host
         r"\b\w{1,64}+:(?P<word>\S{1,128}?)@(?:tcp|unix)\(",  # user:password@tcp(host), for MySQL in Go
         rf"(?P<name>authorization){_ASSIGNS}\[?(?:\\*[\"'])?(?:(?:basic|bearer|digest|token|apikey) )?{_VALUE}",
-        rf"(?P<name>cookie){_ASSIGNS}(?:{_QUOTED}|(?P<word>[^\s;]++(?:; ?[\w.-]++=[^\s;]*+)*+))",
+        rf"(?P<name>cookie){_ASSIGNS}(?:{_QUOTED}|(?P<word>[^\s;]++(?>; ?[\w.-]++=[^\s;]*+)*+))",
         r"\b(?:bearer|basic) (?=\S*[\d=])(?P<word>[\w.~+/=-]{8,})",
         rf"(?P<name>{_NAMES}){_ASSIGNS}{_VALUE}",
         rf"--(?:\w++-)*?(?P<name>{_NAMES}) ++(?!-){_VALUE}",
         rf"\b(?P<name>password|identified by) {_QUOTED}",  # SQL
         rf"<(?P<name>{_NAMES})>(?P<quoted>[^<\n]++)</",
-        r"PRIVATE KEY-----(?:\\+n|\s)*+(?P<word>(?:[\w+/=]{16,}+(?:\\+n|\s)*+)++)",
+        r"PRIVATE KEY-----(?>\\+n|\s)*+(?P<word>(?>[\w+/=]{16,}+(?>\\+n|\s)*+)++)",
         r"\b(?P<word>(?-i:eyJ)[\w-]{8,}+\.[\w.-]++)",  # a JSON Web Token
         r"\b(?P<word>(?-i:gh[pousr]_|github_pat_|glpat-|xox[abprs]-|sk[-_]|AKIA)[\w-]{16,})",  # well-known issuers
     )

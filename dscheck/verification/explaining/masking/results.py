@@ -16,7 +16,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, advised
 from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import ShownLine, Unreadable
-from dscheck.verification.explaining.masking.forms import MASK, may_have_secret
+from dscheck.verification.explaining.masking.forms import MASK, may_have_secret, secrets_in
 
 if TYPE_CHECKING:
     from dscheck.verification.explaining.masking.texts import Masker
@@ -45,13 +45,14 @@ def masked(result: _Result, options: VerifyOptions, files: Sequence[str] = (), s
     contents.add(result)
     whole = "\n".join(contents.texts)
     lines = list(_cited_lines(files, contents.places, whole))
-    if not may_have_secret("\n".join((whole, *lines))):
+    texts = (*contents.texts, *lines)
+    if not (may_have_secret("\n".join((whole, *lines))) and any(any(secrets_in(text)) for text in texts)):
         return result
     from dscheck.verification.explaining.masking.statements import Statements
     from dscheck.verification.explaining.masking.texts import Masker
 
     statements = Statements(options, specs, files, contents.nodes, contents.checks)
-    rewritten: _Result = _rewritten(result, Masker((*contents.texts, *lines), statements), is_quotation=False)
+    rewritten: _Result = _rewritten(result, Masker(texts, statements), is_quotation=False)
     return rewritten
 
 
