@@ -1,7 +1,7 @@
-"""Generate the reference pages for commands, error codes and the Python API, and the two lists of the example specs.
+"""Generate the reference pages for commands, error codes, doubts and the Python API, and the two lists of the example specs.
 
-Run `python docs/make_reference.py` after changing help text, an error page, a public docstring, the title of a spec or
-course/catalogue.toml.
+Run `python docs/make_reference.py` after changing help text, an error page, a public docstring, a doubt, the title of a
+spec or course/catalogue.toml.
 
 The pages are committed so that they can be read without building the site, and a test checks that they are current.
 """
@@ -18,6 +18,7 @@ import click
 import dscheck
 from dscheck import clocks, strategies
 from dscheck.cli import commands, explain
+from dscheck.traces.doubt_names import DoubtName
 
 DOCS = Path(__file__).resolve().parent
 SPECS = DOCS.parent / "specs"
@@ -55,6 +56,17 @@ def error_page() -> str:
         title = text.splitlines()[0].partition(code)[2].lstrip(":· ")
         entries.append(f"- [{code}](../../dscheck/language/errors/{code}.md): {title}")
     return "\n\n".join(["# Error codes", NOTICE, introduction, "\n".join(entries)]) + "\n"
+
+
+def doubt_page() -> str:
+    """Return the doubts about logs, each with the statement that settles it."""
+    introduction = (
+        "Each of these [doubts](log-verdicts.md#doubts) makes an accepted log unknown, until you state the fact in the\n"
+        "second column. The report shows the statement with the keys of your log. `--assume` takes every name."
+    )
+    rows = ["| Name | The acceptance stands if | Statement |", "|---|---|---|"]
+    rows += (f"| `{name.text}` | {name.fact} | `{name.statement}` |" for name in DoubtName)
+    return "\n\n".join(["# Doubts about logs", NOTICE, introduction, "\n".join(rows)]) + "\n"
 
 
 def signature(function) -> str:
@@ -166,6 +178,7 @@ def spec_index() -> str:
 PAGES = {
     "reference/commands.md": command_page,
     "reference/error-codes.md": error_page,
+    "reference/doubts.md": doubt_page,
     "reference/api-reference.md": api_page,
     "course/catalogue.md": catalogue,
     "../specs/README.md": spec_index,

@@ -22,10 +22,11 @@ import dscheck
 from dscheck.base.diagnostics import UserError
 from dscheck.cli.commands import run
 from dscheck.traces.doubt_names import DOUBT_NAMES
+from tests.support.fixtures.manual import ROOT
 
 CASES = {
     f"{path.stem}-{name}": case
-    for path in sorted((Path(__file__).parents[1] / "cases" / "doubts").glob("*.toml"))
+    for path in sorted((ROOT / "tests/cases/doubts").glob("*.toml"))
     for name, case in tomllib.loads(path.read_text("utf-8")).items()
 }
 each_case = pytest.mark.parametrize("case", CASES.values(), ids=CASES)
@@ -72,6 +73,12 @@ def test_printed_statements_settle_the_doubt(case, verified):
 
 def test_each_doubt_has_a_case():
     assert {case["doubt"] for case in CASES.values()} == set(DOUBT_NAMES)
+
+
+def test_each_doubt_is_in_the_manual_with_its_statement():
+    rows = (ROOT / "docs/reference/doubts.md").read_text("utf-8").splitlines()
+    for text, name in DOUBT_NAMES.items():
+        assert any(row.startswith(f"| `{text}` |") and name.statement in row for row in rows), text
 
 
 def test_assumed_doubt_is_printed_as_an_assumption(verified):
