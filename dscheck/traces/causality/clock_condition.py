@@ -114,7 +114,8 @@ class ClockCondition:
         table = self._table
         if not (table.is_receive & ~table.stamped).any():
             return None
-        pairs = self._pairs([channel for channel in self._messages.channels if channel.sends], ~table.stamped)
+        channels = [*self._messages.channels, *self._messages.without_own_sends()]
+        pairs = self._pairs([channel for channel in channels if channel.sends], ~table.stamped)
         following = np.searchsorted(table.columns.row[table.order], table.columns.row[pairs.receives])
         later = np.append(table.order, -1)[following]
         has_later = (later >= 0) & (table.node[later] == table.node[pairs.receives])

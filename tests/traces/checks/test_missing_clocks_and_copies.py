@@ -120,7 +120,7 @@ def test_could_precede_against_the_lines_of_a_history(verify, events, exit_code)
 
 
 def test_acceptance_counts_the_deliveries_without_a_send(verify):
-    report = verify([event("a", lc=5), event("b", kind="recv", lc=2)])
+    report = verify([event("a", lc=5), event("b", kind="recv", lc=2)], assume=["uncompared-receives"])
     assert "1 receive event has no known send" in " ".join(report.traces[0].assumptions)
 
 

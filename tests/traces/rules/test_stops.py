@@ -7,6 +7,7 @@ import sys
 import pytest
 
 import dscheck
+from dscheck.base.diagnostics import UserError
 from tests.support.fixtures.tiered_cases import one_healthy
 
 EVENTS = """const GRACE = 2s
@@ -128,6 +129,12 @@ def test_override_may_belong_to_the_spec_the_rules_or_both(tmp_path, constants, 
 
 
 @pytest.mark.second_tier
+@pytest.mark.parametrize("rules", [SERVED, EVENTS + "rule r: len(ask) > 0\n"], ids=["other constants", "no constant"])
+def test_override_that_names_no_constant_is_refused(tmp_path, rules):
+    with pytest.raises(UserError, match="OTHER"):
+        verified(tmp_path, BUSY, rules, constants={"OTHER": 1})
+
+
 def test_sidecar_sets_a_constant(tmp_path):
     assert verified(tmp_path, SLOW, SERVED).outcome == "rejected"
     (tmp_path / "run.trace.toml").write_text('trace = "run.log"\nrules = "rules.dsc"\n[set]\nGRACE = "5s"\n', "utf-8")

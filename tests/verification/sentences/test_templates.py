@@ -100,7 +100,7 @@ CASES = {
     "a skipped clock": ([*PING_PONG, "P2 sent it, clock 9", "P1 heard it, clock 2"], HEARD, 3),
     "a skipped clock behind its send": ([*PING_PONG, "P1 sent it, clock 9", "P2 heard it, clock 4"], HEARD, 3),
     "a skipped clock that advances": ([*PING_PONG, "P1 sent it, clock 9", "P2 heard it, clock 10"], HEARD, 0),
-    "a receive without a clock, strictly": ([*PING_PONG, "P1 sent it, clock 9", "P2 heard"], f"{HEARD} --strict", 3),
+    "a receive without a clock": ([*PING_PONG, "P1 sent it, clock 9", "P2 heard", "P2 sent it, clock 8"], HEARD, 3),
     "a receive with a pair, strictly": (
         [*PING_PONG, "P1 sent it, clock 9", "P2 heard lamport=10"],
         f"{HEARD} --strict",
