@@ -18,7 +18,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, doubted, unconfirmed, warned
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, doubted, unconfirmed
 from dscheck.traces.finding_kinds import FindingKind
 
 R_co = TypeVar("R_co", covariant=True)  # another reading of a log, in the form that its check takes, such as a trace
@@ -54,7 +54,6 @@ class Alternative(NamedTuple, Generic[R_co]):
         is_stricter: if both readings are rejected, this one has the more certain witnesses.
         name: the doubt that an acceptance gets if this reading contradicts it. The evidence of a named alternative is
             common in healthy logs, so the user can assume it away, and it never withholds a rejection.
-        only_warns: the reason why an acceptance stands with a warning, although this reading contradicts it.
     """
 
     evidence: Doubt
@@ -65,7 +64,6 @@ class Alternative(NamedTuple, Generic[R_co]):
     tolerated: Collection[str] = ()
     is_stricter: bool = False
     name: DoubtName | None = None
-    only_warns: str = ""
 
 
 class Guess(NamedTuple, Generic[R_co]):
@@ -101,8 +99,7 @@ def settle(finding: TraceFinding, guesses: Iterable[Guess[R_co]], check: Callabl
         for alternative in guess.alternatives(finding):
             if finding.outcome not in VERDICTS:
                 return Settled(finding, alternative.statement)
-            is_exempt = bool(alternative.only_warns or alternative.name)
-            if is_exempt and finding.outcome is TraceOutcome.REJECTED:
+            if alternative.name and finding.outcome is TraceOutcome.REJECTED:
                 continue
             other = None if alternative.reading is None else check(alternative.reading)
             if other is not None and not _contradicts(other, finding, alternative):
@@ -110,8 +107,6 @@ def settle(finding: TraceFinding, guesses: Iterable[Guess[R_co]], check: Callabl
                     finding = other
             elif alternative.name:
                 finding = with_doubts(finding, _doubt(alternative.name, guess, alternative))
-            elif is_exempt:
-                finding = warned(finding, _warning(guess, alternative))
             else:
                 return Settled(_withheld(finding, other, guess, alternative.evidence), alternative.statement)
     return Settled(finding)
@@ -136,14 +131,6 @@ def _doubt(name: DoubtName, guess: Guess[R_co], alternative: Alternative[R_co]) 
         return named_doubt(name, guess.kind, evidence.cause, evidence.problem, evidence.remedy, evidence.place)
     seen = f"{evidence.problem} The result depends on that."
     return named_doubt(name, FindingKind.OTHER_READING, evidence.cause, seen, evidence.remedy, evidence.place)
-
-
-def _warning(guess: Guess[R_co], alternative: Alternative[R_co]) -> Omission:
-    evidence = alternative.evidence
-    if alternative.reading is None:
-        return Omission(guess.kind, evidence.problem, evidence.remedy, place=evidence.place)
-    reason = f"{evidence.problem} The result depends on that."
-    return Omission(FindingKind.OTHER_READING, reason, evidence.remedy, place=evidence.place)
 
 
 def _withheld(verdict: TraceFinding, other: TraceFinding | None, guess: Guess[R_co], evidence: Doubt) -> TraceFinding:

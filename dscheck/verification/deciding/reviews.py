@@ -157,7 +157,7 @@ OF_THE_CHECKS: Table[Case] = (
         APPLIED,
         lambda found, case: unless_confused(case.trace, found, case.options, has_own_model=case.has_own_model),
     ),
-    # The clocks may be under a key that the native format does not read. An acceptance gets a warning.
+    # The clocks may be under a key that the native format does not read.
     Review("unread clocks", (causality.CHECK,), ACCEPTED, cases.with_unread_clocks),
     # Integer times without a unit are read as nanoseconds, which a duration among the options may contradict.
     Review("unit of time", WITH_DURATIONS, VERDICTS, _COARSER_UNITS),

@@ -8,7 +8,7 @@ from dscheck.traces.checks import single_leader
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.event import LineCounts, Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, warned
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import WORST_FIRST, TraceResult
 
@@ -78,4 +78,4 @@ def _combined(first: TraceFinding, second: TraceFinding) -> TraceFinding:
     tested = f"{first.unconditional}; {second.unconditional}"
     assumptions = (one for one in (*first.assumptions, *second.assumptions) if isinstance(one, Assumption))
     combined = replace(first, reason=tested, unconditional=tested, assumptions=())
-    return warned(with_doubts(assuming(combined, *assumptions), *second.doubts), *second.warnings)
+    return with_doubts(assuming(combined, *assumptions), *second.doubts)

@@ -12,7 +12,7 @@ from typing import Any
 from dscheck.results.spacetime import DiagramEvent
 from dscheck.traces.checks import CHECKS, CONFORMANCE
 from dscheck.traces.events.event import Place
-from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, is_of_rule, quotable_warnings
+from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, is_of_rule, quotable_doubts
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.go_tests.cache import has_replay_time
 from dscheck.traces.logs.meaning.entries import LogEntry
@@ -49,7 +49,7 @@ def with_quotations(report: TraceReport, files: Iterable[str], options: VerifyOp
                 lines[witness.place.file].add(witness.place.line)
                 formats[witness.place.file] = formats_of(trace)
             drawn = map(_place_of, finding.diagram.events if finding.diagram else ())
-            for place in filter(None, (*drawn, *(one.place for one in quotable_warnings(finding)))):
+            for place in filter(None, (*drawn, *(one.place for one in quotable_doubts(finding)))):
                 lines[place.file].add(place.line)
                 formats[place.file] = formats_of(trace)
     entries = {
@@ -69,22 +69,21 @@ def with_quotations(report: TraceReport, files: Iterable[str], options: VerifyOp
     mapped = shared_mapping_of(options.reading).source_keys
     traces = []
     for trace in report.traces:
-        findings = (_with_quoted_warnings(finding, entries, rows) for finding in trace.findings)
+        findings = (_with_quoted_doubts(finding, entries, rows) for finding in trace.findings)
         traces.append(replace(trace, findings=tuple(_quoted(trace, one, entries, rows, mapped) for one in findings)))
     return replace(report, traces=tuple(traces))
 
 
-def _with_quoted_warnings(
+def _with_quoted_doubts(
     finding: TraceFinding, entries: Mapping[Place, LogEntry], rows: Mapping[Place, str]
 ) -> TraceFinding:
-    """Append its line to a warning, or to the reason that --strict has made of it."""
-    for warning in quotable_warnings(finding):
-        place = warning.place
+    """Append its line to each doubt that needs it."""
+    for doubt in quotable_doubts(finding):
+        place = doubt.place
         if place is not None and (line := _without_time(entries[place]) if place in entries else rows.get(place)):
-            quoted = replace(warning, reason=f"{warning.reason} The line is `{_shortened(line, ())}`.")
-            warnings = tuple(quoted if one is warning else one for one in finding.warnings)
-            doubts = tuple(quoted if one is warning else one for one in finding.doubts)
-            finding = replace(finding, warnings=warnings, doubts=doubts)
+            quoted = replace(doubt, reason=f"{doubt.reason} The line is `{_shortened(line, ())}`.")
+            doubts = tuple(quoted if one is doubt else one for one in finding.doubts)
+            finding = replace(finding, doubts=doubts)
     return finding
 
 

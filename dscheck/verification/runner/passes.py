@@ -15,7 +15,7 @@ from dscheck.base.limits import LimitReached
 from dscheck.base.progress import Observer
 from dscheck.base.record import record
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceOutcome, quotable_warnings, with_working_data
+from dscheck.traces.finding import TraceOutcome, quotable_doubts, with_working_data
 from dscheck.traces.logs.go_tests.cache import GoCache
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport
@@ -125,8 +125,8 @@ def with_final_verdicts(report: TraceReport, options: VerifyOptions) -> TraceRep
 
 def _quoted(report: TraceReport, sources: Sequence[str | Trace], options: VerifyOptions) -> TraceReport:
     """Add the user's own lines to the explanation of a failure, and to the diagrams."""
-    is_warned = any(quotable_warnings(finding) for result in report.traces for finding in result.findings)
-    is_plain_pass = report.outcome is TraceOutcome.ACCEPTED and options.drawn_from is None and not is_warned
+    is_doubted = any(quotable_doubts(finding) for result in report.traces for finding in result.findings)
+    is_plain_pass = report.outcome is TraceOutcome.ACCEPTED and options.drawn_from is None and not is_doubted
     if report.interrupted or is_plain_pass:
         return report
     from dscheck.verification.explaining.excerpts.rejections import with_excerpts
