@@ -4,7 +4,6 @@ import asyncio
 import gc
 import sys
 import threading
-import warnings
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import partial
@@ -15,6 +14,7 @@ from typing import Any
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.failed_assertions import AssertionWatch, assertion_hooks, module_names
 from dscheck.testing.model_based.roles import WrongAdapter
+from dscheck.testing.strictness import report_warning
 from dscheck.testing.watched_task import guard_exception, is_shield
 
 _THREAD_GRACE_SECONDS = 0.05  # for threads that `stop` has told to end, but has not joined
@@ -156,17 +156,18 @@ class AdapterLoop:
         log_assumptions(
             f"An exception was only logged while {type(self.adapter).__name__} ran: {name}" for name in sorted(logged)
         )
+        strict = None if self.current_error() is None else False  # A warning must not replace the test's failure.
         if pending:
-            warnings.warn(
+            report_warning(
                 f"{type(self.adapter).__name__} has pending tasks or timers after the test, so the assertions that "
                 f"they have not reached never run: {', '.join(sorted(pending))}; await or cancel them in stop()",
-                stacklevel=3,
+                strict,
             )
         if has_live_thread:
-            warnings.warn(
+            report_warning(
                 f"a thread of {type(self.adapter).__name__} is still running after the test, so an assertion that "
                 "fails in it is not noticed; join it in stop()",
-                stacklevel=3,
+                strict,
             )
 
     def _close_loop(self) -> set[str]:

@@ -181,6 +181,20 @@ def test_a_thread_that_outlives_its_adapter_is_reported(spec, starts_early):
     thread.join()
 
 
+def test_a_pending_task_fails_a_strict_test_that_has_no_other_failure(spec, monkeypatch):
+    class Pending(Counter):
+        async def add(self, process):
+            self.pending = asyncio.create_task(check_later())
+            await super().add(process)
+
+    monkeypatch.setattr("dscheck.testing.strictness._sessions", [(True, None)])
+    dscheck.drive(Counter(), spec, ["Counter add"])
+    with pytest.raises(AssertionError, match="check_later"):
+        dscheck.drive(Pending(), spec, ["Counter add"])
+    with pytest.warns(UserWarning, match="check_later"), pytest.raises(AssertionError, match="no run"):
+        dscheck.drive(Pending(), spec, ["Counter add", "Counter missing"])
+
+
 async def check_later():
     await asyncio.sleep(3600)
     discarded_assertions.fail()
