@@ -308,13 +308,14 @@ def test_other_values_are_left_to_pytest():
 
 
 def test_the_memoized_check_takes_directories_and_lists(tmp_path):
-    text = "protocol Lamp\nshared var lit: bool = false\ninvariant dark: not lit\n"
+    text = "protocol Lamp\nprocess P:\n    var n: 0..3 = 0\n    action flip: n = 1 - n\n"
+    text += "invariant low: P.n <= 1\n"
     (tmp_path / "lamp.dsc").write_text(text)
     check = MemoizedCheck(dscheck.check)
     assert check(tmp_path, engine="reference") is check(tmp_path, engine="reference")
     assert check(iter([tmp_path / "lamp.dsc"]), engine="reference")
     assert not check(tmp_path / "missing.dsc")
-    (tmp_path / "lit.dsc").write_text(text.replace("false", "true"))
+    (tmp_path / "lit.dsc").write_text(text.replace("<= 1", "<= 0"))
     assert not check(tmp_path, engine="reference")
 
 

@@ -263,6 +263,7 @@ def test_the_plugin_imports_only_pytest():
         "dscheck.base",
         "dscheck.testing",
         "dscheck.testing.assumption_log",
+        "dscheck.testing.strictness",
         "dscheck.testing.uncaptured",
         PLUGIN,
         "dscheck.testing.pytest_support",

@@ -56,6 +56,7 @@ invariant small: P.x <= 2 or LIMIT > 50
 final: P.x > 0
 """
 VACUOUS = COUNTER + "invariant late: P.x == 7 implies P.x > HALF\n"
+DEAD_STEP = COUNTER.replace("invariant", "    action reset when x == 7:\n        x = 0\ninvariant")
 COUNTER += "invariant large: LIMIT >= HALF or P.x == 0\n"
 TRIP = """timing trip:
     param wait = 30 in [0, 100]
@@ -110,7 +111,9 @@ TABLE = {
     "expected violation": spec(
         COUNTER.replace("LIMIT = 2", "LIMIT = 3") + "check bug expect violates small\n", "pass", assertion="fails"
     ),
-    "vacuous": spec(VACUOUS, "pass"),
+    "vacuous": spec(VACUOUS, "unknown"),
+    "dead step": spec(DEAD_STEP, "pass"),
+    "dead step and strict": spec(DEAD_STEP, "fail", strict=True),
     "vacuous and strict": spec(VACUOUS, "fail", strict=True),
     "timing file": spec(EXPECTED_TRIP, "pass"),
     "strict timing file": spec(EXPECTED_TRIP, "pass", strict=True),
@@ -134,8 +137,8 @@ TABLE = {
     "native split brain": trace(terms(1, 1), "fail"),
     "invalid term": trace(terms(1, "x"), "invalid"),
     "one holder": trace(holds("a+ a-"), "unknown"),
-    "warning": trace(UNREAD_CLOCK, "pass"),
-    "warning and strict": trace(UNREAD_CLOCK, "unknown", strict=True),
+    "doubt": trace(UNREAD_CLOCK, "unknown"),
+    "doubt and strict": trace(UNREAD_CLOCK, "unknown", strict=True),
 }
 IN_DEFAULT_SUITE = {
     "holds",
@@ -337,10 +340,6 @@ def test_a_keyword_of_conformance_that_is_also_a_constant_fails(tmp_path):
 
 @pytest.mark.second_tier
 def test_a_proof_for_every_size_is_asserted_beside_a_block(tmp_path):
-    switches = (
-        "protocol Switches\nconst N = 2\nprocess Switch[N]:\n    var lit = false\n    action flip: lit = not lit\n"
-    )
-    (tmp_path / "spec.dsc").write_text(
-        f"{switches}invariant sane: forall s in Switch: s.lit or not s.lit\n{EXPECTED_TRIP}"
-    )
+    switches = "protocol Switches\nconst N = 2\nprocess Switch[N]:\n    var n: 0..2 = 0\n    action flip: n = 1 - n\n"
+    (tmp_path / "spec.dsc").write_text(f"{switches}invariant sane: forall s in Switch: s.n <= 1\n{EXPECTED_TRIP}")
     assert dscheck.assert_holds(tmp_path / "spec.dsc", N="every").settings["N"] == "every"

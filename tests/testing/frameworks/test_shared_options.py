@@ -5,7 +5,6 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from tests.support.fixtures.crashed_job import verified
 
 PLUGIN = ("-p", "dscheck.integrations.pytest_plugin")
 ONCE = 'event done = "job {id} done"\nrule once: forall a, b in done: a.id == b.id implies a == b\n'
@@ -72,11 +71,12 @@ def test_sidecar_checks_its_folder_again_when_a_file_changes(pytester):
 
 @pytest.mark.second_tier
 def test_pytest_lists_warnings_and_fails_only_with_strict(pytester):
-    verified()
-    sidecar = 'trace = "job.log"\nrules = "rules.dsc"\n'
+    Path("app.log").write_text("10:00:01 a won term 1\n10:00:02 b follows in term 1\n", "utf-8")
+    words = {"{node} won term {term}": "leader", "{node} follows in term {term}": "follower"}
+    sidecar = 'trace = "app.log"\n[words]\n' + "".join(f'"{word}" = "{meaning}"\n' for word, meaning in words.items())
     Path("lax.trace.toml").write_text(sidecar, "utf-8")
-    Path("strict.trace.toml").write_text(f"{sidecar}strict = true\n", "utf-8")
-    pytester.makepyfile("import dscheck\ndef test_job(): dscheck.assert_rules('job.log', 'rules.dsc')")
-    result = pytester.runpytest(*PLUGIN, "-o", "dscheck_strict=true")
+    Path("strict.trace.toml").write_text(f"strict = true\n{sidecar}", "utf-8")
+    pytester.makepyfile(f"import dscheck\ndef test_log(): dscheck.assert_single_leader('app.log', words={words})")
+    result = pytester.runpytest(*PLUGIN)
     result.assert_outcomes(passed=2, failed=1, warnings=0)
-    result.stdout.fnmatch_lines(["dscheck: lax*: warning: calm: *", "dscheck: *test_job: warning: calm: *=True."])
+    result.stdout.fnmatch_lines(["dscheck: lax* and 1 more: warning: single-leader: *"])
