@@ -100,7 +100,7 @@ def test_valid_schedules(line: str) -> None:
         ("expect a in {a, b}", [("DS0710", "a in {a, b}")]),
         ("expect exists x in {a}: x -> b", [("DS0710", "exists x in {a}: x -> b")]),
         ("expect count(x in {a}) == 1", [("DS0710", "count(x in {a})")]),
-        ("expect max(L(a), L(b)) == 1", [("DS0710", "max(L(a), L(b))")]),
+        ("expect min(L(a), L(b)) == 1", [("DS0710", "min(L(a), L(b))")]),
         ("expect a.b -> c", [("DS0710", "a.b")]),
         ("expect L(a) == (? + 1)", [("DS0711", "?")]),
         ("expect L(a) < ?", [("DS0711", "?")]),

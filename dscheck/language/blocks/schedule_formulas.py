@@ -321,6 +321,8 @@ def _call(scope: FormulaScope, node: syntax.Call) -> Kind | None:
         if name.name == "len" and len(node.arguments) == 1 and _is_in_transit(scope, node.arguments[0]):
             kind_of(scope, node.arguments[0])
             return "number"
+        if name.name == "max" and len(node.arguments) > 1:
+            return _merge(scope, node)
         if name.name in BUILTINS:
             _report_unsupported(scope, node)
             return None
@@ -336,6 +338,16 @@ def _call(scope: FormulaScope, node: syntax.Call) -> Kind | None:
             advice=f"write `{name.name}(a)` with one event",
         )
     return KIND_OF_CLOCK.get(scope.clocks[name.name])
+
+
+def _merge(scope: FormulaScope, node: syntax.Call) -> Kind | None:
+    """Check `max` of several timestamps of one kind, which is taken entry by entry."""
+    first, *others = node.arguments
+    kind = kind_of(scope, first)
+    if kind is not None and kind not in KIND_OF_CLOCK.values():
+        _wrong_kind(scope, first, kind, "`max` takes numbers, vectors or matrices")
+        return None
+    return None if kind is None or None in [_check_kind(scope, other, kind) for other in others] else kind
 
 
 def _index(scope: FormulaScope, node: syntax.Index) -> Kind | None:

@@ -45,7 +45,7 @@ def check_schedule(block: syntax.Schedule, findings: Findings) -> None:
     scope = FormulaScope(
         findings,
         {name: clock.kind.name for name, clock in clocks.items()},
-        _check_unique(findings, (lane.name for lane in lanes)),
+        _check_unique(findings, (lane.name for lane in lanes)) or entry_names(block),
         _check_unique(findings, (event.name for event in events)),
         single_schedule=True,
         cuts=check_cuts(block, findings),
@@ -56,22 +56,43 @@ def check_schedule(block: syntax.Schedule, findings: Findings) -> None:
         _check_line(scope, line)
 
 
+def entry_names(block: syntax.Schedule) -> dict[str, syntax.Identifier]:
+    """Return the keys of the vectors such as `{Alice: 1}`. They are the processes of a schedule that declares none."""
+    names: dict[str, syntax.Identifier] = {}
+    for key in _keys(block):
+        names.setdefault(key.name, syntax.Identifier(key.name, span=key.span))
+    return names
+
+
+def _keys(block: syntax.Schedule) -> Iterator[syntax.Name]:
+    vectors = (node for node in walk(block.lines) if isinstance(node, syntax.MapOf))
+    return (key for vector in vectors for key, _ in vector.items if isinstance(key, syntax.Name))
+
+
 def _has_only_timestamps(block: syntax.Schedule) -> bool:
     """Return whether a block only compares vectors that are written out, and so needs no processes."""
+    values = {"true", "false", *entry_names(block)}
     for node in walk(block.lines):
         match node:
-            case syntax.Name(name) if name not in {"true", "false"}:
+            case syntax.Name(name) if name not in values:
                 return False
             case syntax.EventQuantifier() | syntax.ListOf(()):
                 return False
-    return all(isinstance(line, syntax.Expect) for line in block.lines)
+    claims = [line for line in block.lines if not isinstance(line, syntax.ScheduleClock)]
+    return bool(claims) and all(isinstance(line, syntax.Expect) for line in claims)
 
 
 def _check_vector_lengths(block: syntax.Schedule, findings: Findings) -> None:
     """Without processes, the first vector of a line sets the length of the others."""
+    has_names = bool(entry_names(block))
     for line in block.lines:
         vectors = [node for node in walk(line) if isinstance(node, syntax.ListOf | syntax.TupleOf)]
         for vector in vectors:
+            if has_names:
+                message = "without processes, the entries of this vector cannot be matched with the named ones"
+                advice = "name them too, or move it to a schedule of its own"
+                findings.error("DS0712", message, vector.span, advice=advice)
+                break
             if len(vector.items) != len(vectors[0].items):
                 message = f"vectors need the same length: expected {len(vectors[0].items)}, found {len(vector.items)}"
                 findings.error("DS0712", message, vector.span, related=(Label(vectors[0].span, "the first one"),))

@@ -49,6 +49,10 @@ class ClaimContext:
         assert self.interpretation.facts is not None
         return self.interpretation.facts
 
+    def text_of(self, value: Any) -> str:
+        """Format a value. Without events, no diagram shows the order of a vector's entries, so they are named."""
+        return value_text(value, () if self.vocabulary.events else self.vocabulary.lanes)
+
 
 def claims_of(block: syntax.Schedule) -> tuple[Claim, ...]:
     """Return the `expect`, `forall` and `find` lines of a block."""
@@ -122,7 +126,7 @@ def _expect(context: ClaimContext, line: Claim, condition: syntax.Expression) ->
     if subject is not None:
         # The messages that refute it, or else the relation that holds instead.
         note = (_refutation(context, (), subject) or _facts(context, (), (), subject)) if value is False else ""
-        return result_of(context.source, line, True, note, value=value_text(value), value_json=value_json(value))
+        return result_of(context.source, line, True, note, value=context.text_of(value), value_json=value_json(value))
     if value:  # As in `expect not consistent(early)`, where the reason is half of the answer.
         reasons = (_refutation(context, (), piece) for piece in _pieces(condition))
         return result_of(context.source, line, True, "; ".join(dict.fromkeys(filter(None, reasons))))
@@ -229,7 +233,7 @@ def _facts(context: ClaimContext, names: Sequence[str], chosen: Events, conditio
                 value = evaluator_of(piece, names, context.vocabulary)(context.interpretation, chosen)
                 text = context.source.words(piece.span)
                 reason = _refutation(context, names, piece)
-                facts.append(f"{text} is false because {reason}" if reason else f"{text} = {value_text(value)}")
+                facts.append(f"{text} is false because {reason}" if reason else f"{text} = {context.text_of(value)}")
     return ", ".join(dict.fromkeys(facts))
 
 

@@ -7,6 +7,7 @@ and concurrent.
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
+from functools import partial, reduce
 from operator import eq, le, ne
 from typing import Any, Literal
 
@@ -191,8 +192,11 @@ def relation(interpretation: Interpretation, x: int | Vector, y: int | Vector) -
     return "<-" if interpretation.past[x] >> y & 1 else "||"
 
 
-def value_text(value: ClockValue | frozenset[str]) -> str:
-    """Format a clock value or the value of a formula, such as `3`, `[2, 1, 0]`, `{m1}` or `false`."""
+def value_text(value: ClockValue | frozenset[str], names: Sequence[str] = ()) -> str:
+    """Format a value, such as `3`, `[2, 1, 0]`, `{m1}` or `false`. Given the `names` of its entries, `{Ben: 2}`."""
+    if names and isinstance(value, tuple):
+        entries = (f"{name}: {value_text(part, names)}" for name, part in zip(names, value, strict=True))
+        return f"{{{', '.join(entries)}}}"
     if isinstance(value, frozenset):
         return f"{{{', '.join(value_json(value))}}}"
     if isinstance(value, bool):
@@ -258,6 +262,9 @@ class _Writer:
                 return f"(not facts.violation({name!r}))", "truth"
             case syntax.Name("consistent_cuts"):
                 return "facts.consistent_cuts()", "number"
+            case syntax.Call(syntax.Identifier("max"), operands):
+                texts, kinds = zip(*(self.write(operand, scope) for operand in operands), strict=True)
+                return f"merged({', '.join(texts)})", kinds[0]
             case syntax.Call(function, (argument,)) if function.name not in self._clocks:
                 return self._of_cut(function.name, argument)
             case syntax.SetOf(items):
@@ -403,6 +410,13 @@ _VECTOR_COMPARISONS: Mapping[str, Callable[[Vector, Vector], bool]] = {
 }
 
 
+def merged(greater: Callable[[Any, Any], Any], *timestamps: Any) -> Any:
+    """Return the entrywise maximum of numbers, vectors or matrices, given that of two numbers."""
+    if isinstance(timestamps[0], tuple):
+        return tuple(merged(greater, *entries) for entries in zip(*timestamps, strict=True))
+    return reduce(greater, timestamps)
+
+
 def _flat(matrix: Matrix) -> Vector:
     return tuple([entry for row in matrix for entry in row])
 
@@ -422,6 +436,14 @@ _VALUES = Dialect(
         "->": "(past[{1}] >> {0} & 1 == 1)",
         "||": "({0} != {1} and not (past[{1}] >> {0} | past[{0}] >> {1}) & 1)",
     },
-    {"at_most": _at_most, "below": _below, "ordered": _ordered, "flat": _flat, "forall": all, "exists": any},
+    {
+        "at_most": _at_most,
+        "below": _below,
+        "ordered": _ordered,
+        "flat": _flat,
+        "merged": partial(merged, max),
+        "forall": all,
+        "exists": any,
+    },
     chains=True,
 )

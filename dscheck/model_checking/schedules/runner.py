@@ -8,6 +8,7 @@ from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.blocks.schedule_formulas import ORDERS
+from dscheck.language.blocks.schedules import entry_names
 from dscheck.language.syntax.traversal import walk
 from dscheck.model_checking.schedules.claims import ClaimContext, block_result, claims_of, evaluate_claim
 from dscheck.model_checking.schedules.cuts import cuts_of
@@ -32,9 +33,10 @@ def check_schedule(source: SourceFile, block: syntax.Schedule, limits: Limits) -
     execution = execution_of(block)
     clocks = clocks_of(block.lines)
     cuts = cuts_of(block, execution)
-    context = ClaimContext(
-        source, vocabulary_of(execution, clocks, cuts), interpret(execution, clocks, Deadline(limits.timeout))
-    )
+    vocabulary = vocabulary_of(execution, clocks, cuts)
+    if not execution.lanes:
+        vocabulary = replace(vocabulary, lanes=tuple(entry_names(block)))
+    context = ClaimContext(source, vocabulary, interpret(execution, clocks, Deadline(limits.timeout)))
     claims = [evaluate_claim(context, line) for line in claims_of(block)]
     diagram = diagram_of(execution, block.name.name, shown_clocks(block), cuts)
     counted = {"events": len(execution.events), "messages": len(execution.messages)}

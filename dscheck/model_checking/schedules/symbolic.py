@@ -6,7 +6,7 @@ expanded, and vectors and matrices are tuples of terms. z3 has no type annotatio
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from functools import cache
+from functools import cache, partial
 from itertools import pairwise, permutations
 from operator import eq, ge, gt, le, lt, ne
 from typing import Any, assert_never
@@ -22,6 +22,7 @@ from dscheck.model_checking.schedules.formulas import (
     TimedRange,
     Vocabulary,
     evaluator_of,
+    merged,
     vocabulary_of,
 )
 
@@ -258,6 +259,7 @@ def _terms() -> Dialect:
             "Implies": _implication,
             "either": _either,
             "ordered": _ordered,
+            "merged": partial(merged, _greater),
         },
         chains=False,
     )

@@ -28,8 +28,36 @@ def test_timestamps_are_ordered_like_their_events():
 
 
 @pytest.mark.parametrize(
+    ("question", "answer"),
+    [
+        ("({Ann: 1, Ben: 1} || {Ann: 1, Cy: 1})", "true"),
+        ("({Ann: 1} -> {Ben: 1, Ann: 1})", "true"),
+        ("({Ann: 2} -> {Ben: 3, Ann: 1})", "false"),
+        ("max({Ann: 2}, {Ben: 3, Ann: 1})", "{Ann: 2, Ben: 3}"),
+        ("max({Ann: 2}, {Ben: 3})[Ben]", "3"),
+        ("max([2, 0, 1], [1, 3, 1], [0, 0, 4])", "[2, 3, 4]"),
+    ],
+)
+def test_vectors_need_no_processes_even_beside_a_clock(question, answer):
+    assert file_of("clock version as V", f"expect {question} == ?").blocks[0].claims[0].value == answer
+
+
+@pytest.mark.parametrize(("solve", "sends"), [((), " sends m"), (("given b -> d", "solve messages"), "")])
+def test_a_receive_merges_two_timestamps(solve, sends):
+    lanes = f"P: a, b{sends}", f"Q: c, d{sends.replace('sends', 'receives')}", "clock vector as V", *solve
+    assert file_of(*lanes, "expect max(V(b), V(c)) == [2, 1]").blocks[0].met
+    assert not file_of(*lanes, "expect max(V(b), V(c)) == V(b)").blocks[0].met
+
+
+@pytest.mark.parametrize(
     ("line", "code"),
-    [("expect [1, 0] || [0, 1, 0]", "DS0712"), ("expect fifo_order", "DS0719"), ("expect forall x: false", "DS0719")],
+    [
+        ("expect [1, 0] || {Ann: 1, Ben: 1}", "DS0712"),
+        ("expect max([1, 0], 1) == 1", "DS0709"),
+        ("expect [1, 0] || [0, 1, 0]", "DS0712"),
+        ("expect fifo_order", "DS0719"),
+        ("expect forall x: false", "DS0719"),
+    ],
 )
 def test_a_schedule_without_processes_has_only_vectors_of_one_length(line, code):
     assert code in [diagnostic.code for diagnostic in file_of(line).diagnostics]
