@@ -44,6 +44,8 @@ class TokenClass:
 _CONSTANTS = frozenset({"true", "false", "none"})
 _ALONE = frozenset({"pass", "return", "defer", "break", "continue"})
 _OPERAND = r'(?=[ \t]+[\w({\["-])'
+_MATCHING = frozenset({"match", "case"})
+_SUBJECT_AND_COLON = rf"(?=[ \t]+(?!(?:{'|'.join(sorted(HARD_KEYWORDS - {'not'}))})\b)(?:[\w(\[{{]|-\w)[^#\n]*:)"
 _END_OF_LINE = r"(?=[ \t]*(?:#|$))"
 _PARENTHESIS = r"(?=\()"
 TOKEN_CLASSES = (
@@ -61,9 +63,10 @@ TOKEN_CLASSES = (
     ),
     TokenClass(HARD_KEYWORDS - OPERATORS, "Keyword", "keyword.control.dscheck"),
     TokenClass(frozenset({"count"}), "Keyword", "keyword.control.dscheck", _PARENTHESIS),
+    TokenClass(_MATCHING, "Keyword", "keyword.control.dscheck", _SUBJECT_AND_COLON),
     TokenClass(_ALONE, "Keyword", "keyword.control.dscheck", _END_OF_LINE),
     TokenClass(
-        KEYWORDS - HARD_KEYWORDS - DECLARATIONS - MEMBERS - _ALONE - {"count"},
+        KEYWORDS - HARD_KEYWORDS - DECLARATIONS - MEMBERS - _ALONE - _MATCHING - {"count"},
         "Keyword",
         "keyword.control.dscheck",
         _OPERAND,

@@ -103,7 +103,7 @@ def analyse(
     written = spec
     receivers = receivers or {}
     findings = Findings()
-    spec = without_compound_forms(spec, findings)
+    spec = without_compound_forms(spec, source, findings)
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
         spec = in_resolution(spec, time_unit, findings)

@@ -91,7 +91,7 @@ METHODS: dict[str, Builtin] = {
         _of_python("m.get(k, default)", 1, 2, "m[k] if the map m has the key k, or else the default or `none`"),
         _of_python("l.index(x)", 1, 1, "the first position of x in the list l, which must contain it"),
         _of_python("l.count(x)", 1, 1, "how often x occurs in the list l"),
-        _of_python("c.copy()", 0, 0, "a copy of the list, set or map c"),
+        _of_python("c.copy()", 0, 0, "a copy of the list, set, map or record c"),
         _of_python("s.union(t, …)", 1, None, "the set of the members of s or of t"),
         _of_python("s.intersection(t, …)", 1, None, "the members of the set s that are also in t"),
         _of_python("s.difference(t, …)", 1, None, "the members of the set s that are not in t"),

@@ -62,6 +62,7 @@ STATEMENTS = frozenset(
         "break",
         "continue",
         "if",
+        "match",
         "for",
         "choose",
         "let",
@@ -83,6 +84,7 @@ KEYWORDS = (
             "timeout",
             "elif",
             "else",
+            "case",
             "in",
             "and",
             "or",
@@ -105,7 +107,7 @@ HARD_KEYWORDS = frozenset(
 """The hard keywords, which can never be used as names."""
 
 BLOCKS = frozenset({"schedule", "schedules", "timing"})
-STATEMENT_WORDS = (STATEMENTS | MEMBERS | {"timeout", "process", "message", "check"}) - {
+STATEMENT_WORDS = (STATEMENTS | MEMBERS | {"timeout", "process", "message", "check", "case"}) - {
     "if",
     "for",
     "clock",

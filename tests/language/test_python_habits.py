@@ -139,7 +139,7 @@ def test_the_error_gives_a_repair_that_compiles(wrong, advice, right):
         "    def f() = n += 1",
         "    def f() =\n        n -= 1",
         "    def f() = b = true",
-        "    action go: b = b = false",
+        "    action go:\n        let c = b = false",
         "    action go:\n        let y += 1",
         "    action go: n =+ 1",
         "    action go: n <= 1",

@@ -15,6 +15,7 @@ from dscheck.editors.lsp.symbols import Symbol
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS, METHODS
 from dscheck.language.checked import FieldMeaning, RemoteVariableMeaning
+from dscheck.language.keywords import VALUES
 from dscheck.language.syntax.traversal import children, walk
 
 _WORD = re.compile(r"[A-Za-z_]\w*")
@@ -137,8 +138,10 @@ def _resolve_plain_local(word: str, span: Span, path: list[object]) -> ResolvedN
         match node:
             case syntax.Assign(target):
                 targets = syntax.single_targets((target,))
-            case syntax.ParallelAssignment(several):
+            case syntax.ParallelAssignment(several) | syntax.ChainedAssignment(several):
                 targets = syntax.single_targets(several)
+            case syntax.Case(pattern):
+                targets = [part for part in walk(pattern) if isinstance(part, syntax.Name) and word not in VALUES]
             case _:
                 continue
         for target in targets:

@@ -130,7 +130,7 @@ def _let_block(block: syntax.LetBlock, level: int) -> Iterator[Line]:
     yield Line(level, format_expression(block.result), block.values[-1].span.end, "kept")
 
 
-def _block(body: syntax.Block, level: int) -> Iterator[Line]:
+def _block(body: Sequence[syntax.Node], level: int) -> Iterator[Line]:
     for number, statement in enumerate(body):
         yield from _statement(statement, level, "kept" if number else "none")
 
@@ -153,7 +153,7 @@ def _else(start: int, otherwise: Sequence[syntax.Node] | None, level: int, lines
         yield from lines_of(otherwise, level + 1)
 
 
-def _statement(statement: syntax.Statement, level: int, gap: Gap) -> Iterator[Line]:
+def _statement(statement: syntax.Node, level: int, gap: Gap) -> Iterator[Line]:
     start = statement.span.start
     match statement:
         case syntax.If():
@@ -164,5 +164,7 @@ def _statement(statement: syntax.Statement, level: int, gap: Gap) -> Iterator[Li
                 body = syntax.joined_loops(statement)[-1].body
                 yield from _block(body, level + 1)
                 yield from _else(body[-1].span.end, statement.otherwise, level, _block)
-            elif isinstance(statement, syntax.Choose):
+            elif isinstance(statement, syntax.Match):
+                yield from _block(statement.cases, level + 1)
+            elif isinstance(statement, syntax.Choose | syntax.Case):
                 yield from _block(statement.body, level + 1)

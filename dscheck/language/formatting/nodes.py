@@ -5,7 +5,7 @@ from typing import Any
 
 from dscheck.base.record import record
 from dscheck.language import syntax
-from dscheck.language.formatting.expressions import QUANTIFIER, RANGE, SUM, format_binders, format_operand
+from dscheck.language.formatting.expressions import QUANTIFIER, RANGE, SUM, UNION, format_binders, format_operand
 
 _ARITHMETIC_FIELDS = frozenset({"low", "high", "drift", "offset", "delay"})
 """Fields where the grammar allows only arithmetic expressions without parentheses."""
@@ -211,6 +211,9 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Assignments: "{items}",
     syntax.Assign: "{target} {operator} {value}",
     syntax.ParallelAssignment: "{targets} = {values}",
+    syntax.ChainedAssignment: lambda node: " = ".join(_text(part, QUANTIFIER) for part in (*node.targets, node.value)),
+    syntax.Match: "match {subject}:",
+    syntax.Case: lambda node: f"case {format_operand(node.pattern, UNION)}" + fill("{guard: if ·}:", node),
     syntax.Send: "send {message}{arguments:(·)} to {target}",
     syntax.ConditionalSend: "send ({message}) to {target}",
     syntax.CallMethod: "{call}",
@@ -224,6 +227,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.CallHelper: "{helper}({arguments})",
     syntax.LocalValue: "let {name} = {value}",
     syntax.PlainValue: "{name} = {value}",
+    syntax.Captured: "{name} = {value}",
     syntax.LocalVariable: _either("is_plain", "", "var ", "{name}{type:: ·} = {value}"),
     syntax.InvokeOperation: "invoke {operation}{arguments:(·)}",
     syntax.Respond: _either("failed", "respond {operation} failed", "respond {operation}{result: with ·}"),

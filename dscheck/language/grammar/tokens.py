@@ -42,6 +42,8 @@ _NO_OPERAND = lazy_pattern(
 _CLOCK_DRIFT = lazy_pattern(r"[ \t]*clock[ \t]+(?:\w+[ \t]+)?drift\b")
 _CLOCK_OFFSET = lazy_pattern(_CLOCK_DRIFT.pattern + r"[^#\n]*%[ \t]*offset\b")
 _CONSTANT_HEAD = lazy_pattern(r"const[ \t]+\w+[ \t]*=[ \t]*")
+_TARGET_AND_SIGN = lazy_pattern(r"[A-Za-z_]\w*(?: \[| \. \w+)* = ")
+_DEPTH_CHANGES = {"(": 1, "[": 1, "{": 1, ")": -1, "]": -1, "}": -1}
 _LOOKAHEAD = 80  # characters
 _TEMPORAL_WORDS = ("always", "eventually")
 # Evidence that a word is a name: a declaration, a binder, a membership test or an enum value.
@@ -148,6 +150,7 @@ def tokens(
                     or (lexeme == "all" and _EOL.match(text, start, end) and "NAME" in parser.accepted_after(kind))
                     or (lexeme == "choose" and "NAME" in accepted and _CALL.match(text, start, end))
                     or (lexeme == "send" and "NAME" in accepted and _is_call(text, start, end))
+                    or (lexeme == "match" and "NAME" in accepted and _is_applied_match(text, start, end))
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))
                 ):
                     kind = "NAME"
@@ -168,6 +171,8 @@ def tokens(
                 start = sign.end()
         elif lexeme == "(" and "_TUPLE_LPAR" in parser.accepted() and _encloses_comma(text, start, end):
             kind = "_TUPLE_LPAR"
+        elif lexeme == "=" and parser.accepted_after("_CHAINED_EQUAL") and _precedes_assignment(text, start, end):
+            kind = "_CHAINED_EQUAL"
         elif kind == "sign":
             kind = _operator_terminal(lexeme, terminals, parser.accepted(), start - len(lexeme))
         yield Token(kind, lexeme, start - len(lexeme), start)
@@ -213,13 +218,35 @@ def _is_call(text: str, start: int, end: int) -> bool:
     return True
 
 
+def _outside_brackets(text: str, start: int, end: int) -> Iterator[str]:
+    """Yield the rest of a line as lexemes, of which an opening bracket stands for all up to its closing one."""
+    depth = 0
+    while (match := LEXEME.match(text, start, end)) and (depth > 0 or match.lastgroup != "line_end"):
+        if depth == 0:
+            yield match[0].strip()
+        depth += _DEPTH_CHANGES.get(match["sign"], 0)
+        start = match.end()
+
+
+def _is_applied_match(text: str, start: int, end: int) -> bool:
+    """Return whether the `match` that ends at `start` is a name, as in `match[f] += 1`, unlike in `match (a, b):`."""
+    lexemes = list(_outside_brackets(text, start, end))
+    assigns = any(lexeme in TERMINAL_SPELLINGS["ASSIGN"] for lexeme in lexemes)
+    return bool(lexemes) and lexemes[0] in ("(", "[") and (assigns or lexemes[-1] != ":")
+
+
+def _precedes_assignment(text: str, start: int, end: int) -> bool:
+    """Return whether a target and `=` follow `start`, as after the first `=` of `a = b[i] = 0`."""
+    return _TARGET_AND_SIGN.match(" ".join(_outside_brackets(text, start, end))) is not None
+
+
 def _encloses_comma(text: str, start: int, end: int) -> bool:
     """Return whether the parenthesis that ends at `start` has a comma directly inside it."""
     depth = 0
     while depth >= 0 and (match := LEXEME.match(text, start, end)):
         if match["sign"] == "," and depth == 0:
             return True
-        depth += {"(": 1, "[": 1, "{": 1, ")": -1, "]": -1, "}": -1}.get(match["sign"], 0)
+        depth += _DEPTH_CHANGES.get(match["sign"], 0)
         start = match.end()
     return False
 

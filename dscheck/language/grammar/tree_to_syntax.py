@@ -245,6 +245,11 @@ def _parallel_assignment(tree: Tree) -> syntax.ParallelAssignment:
     return syntax.ParallelAssignment(targets, tuple(map(_node, values)), span=span_of(tree))
 
 
+def _chained_assignment(tree: Tree) -> syntax.ChainedAssignment:
+    *targets, _, value = children_of(tree)
+    return syntax.ChainedAssignment(tuple(map(_node, targets)), _node(value), span=span_of(tree))
+
+
 def _let_block(tree: Tree) -> syntax.LetBlock:
     *values, result = map(_node, children_of(tree))
     return syntax.LetBlock(tuple(values), result, span=span_of(tree))
@@ -591,6 +596,7 @@ BUILDERS: dict[str, Builder] = {
     "conditional_send": _conditional_send,
     "assignments": build(syntax.Assignments, [_node]),
     "assignment": build(syntax.Assign, _node, str, _node),
+    "chained_assignment": _chained_assignment,
     "parallel_assignment": _parallel_assignment,
     "send": build(syntax.Send, identifier, _optional_list, _node),
     "start": _start,
@@ -612,6 +618,8 @@ BUILDERS: dict[str, Builder] = {
     "local_variable": build(syntax.LocalVariable, identifier, _node, _node),
     "annotated_local": build(syntax.LocalVariable, identifier, _node, _node, True),
     "if": _branching(syntax.If),
+    "match": build(syntax.Match, _node, [_node]),
+    "case": build(syntax.Case, _node, _node, _node),
     "for": _for,
     "choose": build(syntax.Choose, _binder, _node),
     "draw": build(syntax.Choose, _binder, _node, True),

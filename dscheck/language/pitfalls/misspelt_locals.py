@@ -122,12 +122,13 @@ def _new_locals(ctx: Context, member: object) -> Iterator[tuple[_Local, syntax.B
 
 
 def _is_assignment(ctx: Context, local: _Local) -> bool:
-    """Return False for a local that a rewrite has named, that a loop unpacks, or that is written with `var`."""
+    """Return False for a local that a rewrite has named, that a loop or pattern binds, or that has `var`."""
     written = ctx.source.slice(local.name.span)
     is_discarded = written.startswith("_") and written.isidentifier() and local.name.name.startswith("unused")
     is_written = written == local.name.name or is_discarded  # `shorthands.new_locals` renames what is discarded.
     is_unpacked_by_loop = isinstance(local, syntax.PlainValue) and local.span == local.name.span
-    return is_written and not is_unpacked_by_loop and not ctx.source.slice(local.span).startswith(("var ", "let "))
+    is_bound = is_unpacked_by_loop or isinstance(local, syntax.Captured)
+    return is_written and not is_bound and not ctx.source.slice(local.span).startswith(("var ", "let "))
 
 
 def resembles(name: str, variable: str) -> bool:

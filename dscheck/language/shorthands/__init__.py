@@ -4,6 +4,8 @@ The type checker and all later stages thus never see them, and need no code for 
 
     written                     rewritten
     if SYNC: in a process       see `variants`
+    match e:                    see `matching`
+    a = b = e                   see `chained_assignments`
     on Vote(true), and so on    see `declarations`
     f(*pair), [*l, x]           see `stars`
     x = e, l.append(x), break   see `python_forms`
@@ -17,6 +19,7 @@ name. New nodes have the span of the text that they stand for, and new names occ
 from collections.abc import Mapping
 from dataclasses import replace
 
+from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
@@ -25,20 +28,40 @@ from dscheck.language.keywords import FIELD_VALUES, PYTHON_VALUES
 from dscheck.language.syntax.traversal import walk
 
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
+_COMPOUND_FORMS = frozenset({syntax.Variants, syntax.Match, syntax.ChainedAssignment})
 _CORE_SIGNS = ("=", "+=", "-=")
 _MAY_BE_REWRITTEN = syntax.Shorthand | syntax.MemberCall | syntax.FunctionBody | syntax.Unpacking | syntax.LocalVariable
 
 
-def without_compound_forms(spec: syntax.Spec, findings: Findings) -> syntax.Spec:
-    """Return `spec` without variants. No other rewrite knows them, and their module is loaded only if there is one."""
-    if syntax.Variants not in map(type, walk(spec)):
-        return spec
-    from dscheck.language.shorthands.variants import without_variants
+def without_compound_forms(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
+    """Return `spec` without the forms that no other pass knows. The module of each is loaded only if it occurs.
 
-    declarations = (
-        without_variants(node, findings) if isinstance(node, syntax.Process) else node for node in spec.declarations
-    )
-    return replace(spec, declarations=tuple(declarations))
+    Raises:
+        SpecError: A pattern is invalid. Each use of a name that it would bind would be a further error.
+    """
+
+    def rewritten(node: syntax.Declaration) -> syntax.Declaration:
+        kinds = set(map(type, walk(node)))
+        if syntax.Match in kinds:
+            from dscheck.language.shorthands.matching import without_matches
+
+            node = without_matches(node, spec, source, findings)
+        if syntax.ChainedAssignment in kinds:
+            from dscheck.language.shorthands.chained_assignments import without_chained_assignments
+
+            node = without_chained_assignments(node, source)
+        if syntax.Variants in kinds and isinstance(node, syntax.Process):
+            from dscheck.language.shorthands.variants import without_variants
+
+            node = without_variants(node, findings)
+        return node
+
+    if _COMPOUND_FORMS.isdisjoint(map(type, walk(spec))):
+        return spec
+    declarations = tuple(map(rewritten, spec.declarations))
+    if any(error.code == "DS0447" for error in findings.errors()):
+        raise SpecError(source, findings.errors())
+    return replace(spec, declarations=declarations)
 
 
 def without_stars(spec: syntax.Spec, source: SourceFile, receivers: Mapping[Span, str]) -> syntax.Spec:

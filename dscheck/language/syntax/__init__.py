@@ -8,7 +8,8 @@
     member      = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function | Variants
     statement   = Assignments | Send | StartTimer | StopTimer | EmitEvent | Assert | Require | Defer | CallHelper
                 | Pass | Return | If | For | Choose | LocalValue | LocalVariable | InvokeOperation | Respond
-                | ParallelAssignment | Break | Continue | CallMethod | Delete | ConditionalSend
+                | ParallelAssignment | Break | Continue | CallMethod | Delete | ConditionalSend | ChainedAssignment
+                | Match
     expression  = Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf
                 | Interval | MapOf | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count
                 | Aggregate | Binary | Comparison | EventOrder | Unary | IfElse | NamedArgument | Temporal

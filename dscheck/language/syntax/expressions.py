@@ -371,6 +371,17 @@ class Comparison(Node):
 
 
 @record
+class PatternTest(Comparison):
+    """What the analysis makes of a pattern: `subject == value`, or `subject != none` for a record or a tuple.
+
+    Attributes:
+        shape: The name of the record, or the size of the tuple. The subject need not be optional then.
+    """
+
+    shape: str | int | None = None
+
+
+@record
 class EventOrder(Node):
     """`a -> b`, a happened before b; `a || b`, neither happened before the other"""
 

@@ -85,6 +85,14 @@ class ParallelAssignment(Node):
 
 
 @record
+class ChainedAssignment(Node):
+    """`a = b = 0`"""
+
+    targets: tuple[Expression, ...]
+    value: Expression
+
+
+@record
 class Send(Node):
     """`send Request(mine) to others`; the target is an ID, an optional ID or a set of IDs."""
 
@@ -214,6 +222,11 @@ class PlainValue(LocalValue):
 
 
 @record
+class Captured(PlainValue):
+    """What the analysis makes of a new name in a pattern"""
+
+
+@record
 class MemberLookup(Index):
     """What the analysis makes of `s.remove(x)` or `del m[k]`: a lookup that fails if there is nothing to remove"""
 
@@ -256,6 +269,23 @@ class If(Node):
     tests_flag: bool = field(default=False, repr=False)
     covers_search: bool = field(default=False, repr=False)
     completes_loop: bool = field(default=False, repr=False)
+
+
+@record
+class Case(Node):
+    """`case Entry(0, v) if v > 0:`"""
+
+    pattern: Expression
+    guard: Expression | None
+    body: "Block"
+
+
+@record
+class Match(Node):
+    """`match e:`. Like `ChainedAssignment`, it is rewritten before any other pass runs."""
+
+    subject: Expression
+    cases: tuple[Case, ...]
 
 
 @record

@@ -58,7 +58,7 @@ GROUPS = (
     ("a variable, timer, action or handler", MEMBER_STARTS, MEMBER_STARTS | {"CLOCK", "DURABLE", "GHOST", "DEF"}
      | {"FAIR", "STRONG", "IF"}),
     ("a step", frozenset({"LINE_TEXT"}), frozenset({"LINE_TEXT"})),
-    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR", "DEL", "LPAR"}),
+    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR", "DEL", "LPAR", "MATCH"}),
     ("a type", TYPE_STARTS | {"NAME"}, TYPE_STARTS | OPERAND_STARTS | {"DICT", "TUPLE"}),
     ("an expression", frozenset({"NUMBER", "LBRACE"}), OPERAND_STARTS),
     ("an operator", frozenset({"AND", "OR"}), OPERATORS),
@@ -494,7 +494,9 @@ def _indentation(text: str, at: int) -> int:
 
 def describe_expected(lark: Lark, accepted: set[str]) -> str:
     """Describe what may come next, such as "a name or `(`"."""
-    left = set(accepted) - {DEDENT, "$END", "QUANTITY", "_TUPLE_LPAR"} - OVERFLOW_POLICIES or set(accepted)
+    left = set(accepted) - {DEDENT, "$END", "QUANTITY", "_TUPLE_LPAR", "_CHAINED_EQUAL"} - OVERFLOW_POLICIES or set(
+        accepted
+    )
     names: list[str] = []
     for name, needed, members in GROUPS:
         if needed <= left:

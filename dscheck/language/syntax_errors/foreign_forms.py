@@ -197,11 +197,23 @@ _FORMS = (
     ),
     *(
         _form(
-            rf"\s*(?P<it>switch|match|case){subject}$", after, "there is no `switch` or `match` statement", "use `if`",
-            "write `if mode == idle:`, `elif`, `else`",
+            rf"\s*(?P<it>switch){subject}$", after, "there is no `switch` statement", "use `match`",
+            "write `match mode:`, and below it `case idle:` and `case _:`",
         )
         # A subject in brackets is first read as the arguments of a call, or as an index.
         for subject, after in ((" ", r"\w|\("), (r" ?[(\[].*", r"[:{]"))
+    ),
+    _form(
+        r"\s+case .* (?P<it>)$", r"as\b", "a pattern takes no `as`", "not supported",
+        "name the subject before the `match`, or capture it and test it in a guard: `case x if x in {a, b}:`",
+    ),
+    _form(
+        r"\s+case .* (?P<it>)$", r"(?:or|and|when)\b", "this word cannot follow a pattern", "not allowed here",
+        "join alternatives as in `case a | b:`, and begin a guard with `if`",
+    ),
+    _form(
+        r"\s+(?P<it>)$", r"(?:default|otherwise) *:", "the last alternative needs `case`", "not a pattern",
+        "write `case _:` in a `match`, or `else:` after an `if`",
     ),
     _form(
         r"\s*(?P<edit>(?P<it>broadcast|multicast)) $", r"\w.* to ", "use `send` to broadcast",

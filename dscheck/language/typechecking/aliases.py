@@ -96,6 +96,7 @@ class _Analysis:
         declarations = [node for node in walk(body) if isinstance(node, syntax.LocalValue | syntax.LocalVariable)]
         self._locals = {node.name.name for node in declarations}
         self._plain = {node.name.name for node in declarations if syntax.is_plain(node)}
+        self._copies = {node.name.name for node in declarations if isinstance(node, syntax.LocalVariable)} - self._plain
         self._entries: dict[_Link, syntax.Expression] = {}  # the entry or variable that a local is another name for
 
     def leave(self, state: _State) -> None:
@@ -211,7 +212,7 @@ class _Analysis:
         shares = shallow_copy(value, tables, bound) if only_elements else shares_of(value, tables, bound)
         links = set()
         for root, root_depth, position in shares:
-            if name not in self._plain and root not in self._plain:
+            if name in self._copies or (name not in self._plain and root not in self._plain):
                 continue
             direct = _Link(name, depth + position, root, root_depth, value.span)
             links.add(direct)
@@ -277,7 +278,8 @@ class _Analysis:
                 return f"change `{entry}` itself, or assign the changed value to `{entry}` right afterwards"
             case syntax.Name(name):
                 return f"change `{name}` itself; only if it should stay as it is, assign `{name}.copy()`"
-        return "change the original itself; only if it should stay as it is, declare a copy: `var x = …`"
+        copy = "`var x = …`, with a new name"
+        return f"change the original itself; only if it should stay as it is, first make a deep copy: {copy}"
 
 
 def _may_read_state(node: object) -> bool:

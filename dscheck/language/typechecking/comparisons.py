@@ -3,10 +3,11 @@
 from collections.abc import Sequence
 
 from dscheck.base.diagnostics import Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning, LiteralMeaning
 from dscheck.language.scopes import Context
-from dscheck.language.typechecking.derived_forms import refuse_lazy_sequence, view_as_set
+from dscheck.language.typechecking.derived_forms import infer_as, refuse_lazy_sequence, view_as_set
 from dscheck.language.typechecking.expectations import (
     check_comparable,
     infer_unwrapped,
@@ -44,6 +45,7 @@ from dscheck.language.types import (
     Time,
     Tuple,
     Type,
+    Unknown,
     Vector,
     describe,
 )
@@ -76,6 +78,21 @@ def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
         else:
             _check_order(ctx, node, position, left, right)
     return Bool()
+
+
+def infer_shape_test(ctx: Context, node: syntax.PatternTest, shape: str | int) -> Type:
+    """The type of the test that a subject of `match` is a certain record, or a tuple of a certain size."""
+    subject, none = node.operands
+    actual = ctx.infer(subject)
+    own = plain(actual)
+    if not (own in (Record(str(shape)), Unknown()) or (isinstance(own, Tuple) and len(own.items) == shape)):
+        advice = "match a tuple with `(a, b)` and a record with `R(a, b)`; test a list in a guard"
+        message = f"this pattern cannot match {phrase(actual)}"
+        ctx.findings.error("DS0447", message, Span(node.span.start, node.span.start + 1), advice=advice)
+    elif isinstance(actual, Optional):
+        return infer_comparison(ctx, node)
+    ctx.infer(none)
+    return infer_as(ctx, node, syntax.Name("true", span=node.span))
 
 
 def _misuses_time(ctx: Context, operands: tuple[syntax.Expression, ...], kinds: set[Type]) -> bool:
@@ -149,6 +166,9 @@ def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: 
             advice = "use `in` to test membership"
         case _:
             advice = ""
+    if isinstance(node, syntax.PatternTest):  # Its subject may have no text of its own.
+        ctx.findings.error(code, f"this pattern cannot match {phrase(left)}", other.span, advice="remove or correct it")
+        return
     ctx.findings.error(
         code,
         f"`{ctx.text(one)}` and `{ctx.text(other)}` can never be equal",

@@ -137,7 +137,7 @@ def check_condition(ctx: Context, node: syntax.Expression) -> None:
             test = syntax.Comparison((size, syntax.Number(0)), (">",), span=node.span)
         case Optional(Bool()) if id(node) not in ctx.tables.unwrap:
             test = syntax.Comparison((replace(node), syntax.Name("true")), ("==",), span=node.span)
-        case Optional(inner) if _is_always_true(ctx, inner):
+        case Optional(inner) if is_always_true(ctx, inner):
             test = syntax.Comparison((replace(node), syntax.Name("none")), ("!=",), span=node.span)
         case _:
             check_inferred(ctx, node, actual, Bool())
@@ -160,7 +160,7 @@ def _advice_for_needless_test(node: syntax.Expression, actual: Type) -> str:
     return ""
 
 
-def _is_always_true(ctx: Context, a_type: Type) -> bool:
+def is_always_true(ctx: Context, a_type: Type) -> bool:
     """Return whether no value of a type is false in Python, so that a false optional can only be `none`."""
     if isinstance(a_type, Id):
         return a_type.process not in ctx.declarations.ordered
@@ -177,7 +177,7 @@ def as_number(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
     return convert(ctx, node, syntax.IfElse(syntax.Number(1), truth, syntax.Number(0), span=node.span))
 
 
-def convert(ctx: Context, node: syntax.Expression, conversion: syntax.Expression) -> Type:
+def convert(ctx: Context, node: syntax.Expression, conversion: syntax.Expression, expected: Type | None = None) -> Type:
     """Let a node stand for an implicit conversion of its value, and return the new type.
 
     The conversion must hold a copy of the node, since the node itself would expand again.
@@ -185,7 +185,7 @@ def convert(ctx: Context, node: syntax.Expression, conversion: syntax.Expression
     ctx.tables.discard_core(node)
     ctx.tables.core[id(node)] = conversion
     ctx.tables.converted.add(id(node))
-    ctx.tables.type_of[id(node)] = ctx.infer(conversion)
+    ctx.tables.type_of[id(node)] = ctx.infer(conversion, expected)
     return ctx.tables.type_of[id(node)]
 
 

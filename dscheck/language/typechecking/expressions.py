@@ -17,7 +17,7 @@ from dscheck.language.typechecking.collections import (
     infer_slice,
     infer_tuple,
 )
-from dscheck.language.typechecking.comparisons import infer_comparison
+from dscheck.language.typechecking.comparisons import infer_comparison, infer_shape_test
 from dscheck.language.typechecking.derived_forms import (
     infer_with_default,
     refuse_named_argument,
@@ -90,6 +90,8 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_aggregate(ctx, node)
         case syntax.Binary():
             return infer_binary(ctx, node, expected)
+        case syntax.PatternTest(shape=shape) if shape is not None:
+            return infer_shape_test(ctx, node, shape)
         case syntax.Comparison():
             return infer_comparison(ctx, node)
         case syntax.EventOrder():

@@ -14,7 +14,7 @@ from dscheck.language.qualified_names import qualified
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.calls import check_count, expand
 from dscheck.language.typechecking.expectations import infer_unwrapped
-from dscheck.language.types import Empty, Id, List, Map, Set, Type, Unknown
+from dscheck.language.types import Empty, Id, List, Map, Record, Set, Type, Unknown
 
 
 def infer_member_call(ctx: Context, node: syntax.MemberCall, expected: Type | None) -> Type:
@@ -22,7 +22,12 @@ def infer_member_call(ctx: Context, node: syntax.MemberCall, expected: Type | No
     base, name = node.member.base, node.member.name
     is_module = base in (syntax.Name("random"), syntax.Name("math")) and ctx.text(base) not in dict(ctx.visible())
     owner = None if is_module else infer_unwrapped(ctx, base)
-    if name.name in METHODS and isinstance(owner, Set | Map | List | Empty):
+    is_collection = isinstance(owner, Set | Map | List | Empty)
+    if (
+        owner is not None
+        and name.name in METHODS
+        and (is_collection or (name.name == "copy" and isinstance(owner, Record)))
+    ):
         from dscheck.language.typechecking.methods import infer_method
 
         return infer_method(ctx, node, owner, expected)

@@ -17,6 +17,7 @@ from dscheck.language.typechecking.expectations import (
     check_condition,
     check_inferred,
     convert,
+    is_always_true,
     report_unordered,
     report_wrong_type,
     takes_hint,
@@ -60,7 +61,11 @@ def infer_binary(ctx: Context, node: syntax.Binary, expected: Type | None) -> Ty
             operands: list[syntax.Expression] = [left, *reversed(spine)]
             for operand in operands:
                 if is_value:
-                    _check_boolean_operand(ctx, operand, node)
+                    actual = ctx.infer(operand, Bool())
+                    is_optional = isinstance(actual, Optional) and actual.inner != Bool()
+                    if is_optional and node.operator == "or" and operand is left:
+                        return _first_true(ctx, node, operands, expected)
+                    _check_boolean_operand(ctx, operand, actual, node)
                 else:
                     check_condition(ctx, operand)
             if is_value and any(ctx.tables.type_of[id(operand)] == Optional(Bool()) for operand in operands):
@@ -88,8 +93,7 @@ def infer_binary(ctx: Context, node: syntax.Binary, expected: Type | None) -> Ty
             return _arithmetic_chain(ctx, node, expected)
 
 
-def _check_boolean_operand(ctx: Context, operand: syntax.Expression, whole: syntax.Binary) -> None:
-    actual = ctx.infer(operand, Bool())
+def _check_boolean_operand(ctx: Context, operand: syntax.Expression, actual: Type, whole: syntax.Binary) -> None:
     if isinstance(actual, Int | Set | Map | List) or (isinstance(actual, Optional) and actual.inner != Bool()):
         message = f"outside a condition, `{whole.operator}` takes only Booleans"
         advice = f"for a Boolean, write `bool({ctx.text(operand)})`; for a default, write `a if … else b`"
@@ -109,6 +113,31 @@ def _deciding_operand(ctx: Context, node: syntax.Binary, operands: list[syntax.E
         else:
             result = syntax.IfElse(result, copied(operand), operand, span=node.span)
     return convert(ctx, node, result)
+
+
+def _first_true(ctx: Context, node: syntax.Binary, operands: list[syntax.Expression], expected: Type | None) -> Type:
+    """The type of `a or b` for an optional `a`. As in Python, that is `b` if `a` is `none`, 0 or empty."""
+    *tested, result = operands
+    for operand in reversed(tested):
+        span = operand.span
+        actual = ctx.tables.type_of[id(operand)] if operand is tested[0] else ctx.infer(operand)
+        value = copied(operand)
+        test: syntax.Expression = copied(operand)
+        if isinstance(actual, Optional):
+            ctx.tables.unwrap.add(id(value))
+            test = syntax.Comparison((test, syntax.Name("none", span=span)), ("!=",), span=span)
+        match plain(actual):
+            case Int():
+                is_true = syntax.Comparison((copied(operand), syntax.Number(0, span=span)), ("!=",), span=span)
+                test = syntax.Binary("and", test, is_true, span=span)
+            case Set() | Map() | List():
+                test = syntax.Binary("and", test, syntax.builtin_call("len", copied(operand), span=span), span=span)
+            case own if not (isinstance(actual, Optional) and is_always_true(ctx, own)):
+                message = f"it is unclear for which values `{ctx.text(operand)}` counts as false"
+                report_wrong_type(ctx, "DS0301", message, operand, actual, "write `a if a != none else b`")
+                return Unknown()
+        result = syntax.IfElse(value, test, result, span=node.span)
+    return convert(ctx, node, result, expected)
 
 
 def _refuse_identity(ctx: Context, node: syntax.Binary) -> Type:
@@ -362,6 +391,8 @@ def infer_if_else(ctx: Context, node: syntax.IfElse, expected: Type | None) -> T
     """The type of `a if c else b`, which is the join of the branch types."""
     check_condition(ctx, node.condition)
     then = ctx.infer(node.then, expected)
+    if id(node.then) in ctx.tables.unwrap:  # It is the `a` of `a or b`.
+        then = plain(then)
     otherwise = ctx.infer(node.otherwise, expected)
     if {then, otherwise} == {Difference(), Int()}:
         return Difference()

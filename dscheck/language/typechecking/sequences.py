@@ -4,6 +4,7 @@ l[a:b]          l[i..j], where i and j are a and b counted from the end if negat
 range(a, b)     [i for i in a..b - 1]
 reversed(l)     [l[len(l) - 1 - i] for i in 0..len(l) - 1]
 enumerate(l)    [(i, l[i]) for i in 0..len(l) - 1]
+reversed(s)     reversed(sorted(s)), given a set whose members have an order
 zip(k, l)       [(k[i], l[i]) for i in 0..len(k) - 1 if i < len(l)]
 [x] * n         [x for i in 1..n]
 """
@@ -18,7 +19,7 @@ from dscheck.language.typechecking.derived_forms import refuse_lazy_sequence
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, refuse_order, report_wrong_type
 from dscheck.language.typechecking.sharing import mutable_parts
 from dscheck.language.typechecking.templates import Template, Use
-from dscheck.language.typechecking.type_rules import plain
+from dscheck.language.typechecking.type_rules import has_order, plain
 from dscheck.language.types import Int, List, Map, Nothing, Optional, Set, Tuple, Type, Unknown, Unordered
 
 
@@ -102,7 +103,8 @@ def infer_repetition(ctx: Context, node: syntax.Binary, expected: Type | None) -
     listed = ctx.infer(literal, expected)
     if check(ctx, times, Int()) == Unknown():
         return Unknown()
-    if isinstance(listed, List) and mutable_parts(listed.element):
+    is_all_none = all(item == syntax.Name("none") for item in literal.items)
+    if isinstance(listed, List) and mutable_parts(listed.element) and not is_all_none:
         message = "in Python, the items of this list would all be one object"
         advice = "for separate objects, write `[… for _ in range(n)]`"
         ctx.findings.error("DS0443", message, node.span, "a change of one would change all", advice=advice)
@@ -140,6 +142,8 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
     if name == "range":
         return _range(ctx, form, node.arguments, expected)
     operands = node.arguments[:1] if name == "enumerate" else node.arguments
+    if name == "reversed":
+        operands = (_ascending(ctx, *operands),)
     if not all(_is_sequence(ctx, operand, name) for operand in operands):
         return Unknown()
     if not (expected and isinstance(plain(expected), List)) and not isinstance(node, syntax.BuiltinCall):
@@ -154,6 +158,16 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
     tests = [form.compared(index(), "<", form.length(items)) for items in others]
     is_in_all = reduce(lambda one, other: form.binary(one, "and", other), tests) if tests else None
     return form.infer(form.listed(syntax.TupleOf(tuple(elements), span=node.span), binder, is_in_all))
+
+
+def _ascending(ctx: Context, operand: syntax.Expression) -> syntax.Expression:
+    """Return the list of the members of a set if they have an order, and otherwise the operand."""
+    actual = infer_unwrapped(ctx, operand)
+    if isinstance(actual, Set) and has_order(actual.element, ctx.declarations.ordered_types):
+        listed = syntax.builtin_call("sorted", operand, span=operand.span)
+        ctx.tables.discarded.append(listed)  # It must stay alive even if no expansion is made.
+        return listed
+    return operand
 
 
 def _is_sequence(ctx: Context, operand: syntax.Expression, function: str) -> bool:

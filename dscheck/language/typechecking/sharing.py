@@ -77,7 +77,7 @@ def shares_of(node: syntax.Expression, tables: Tables, bound: Bindings) -> Itera
             yield Share(member.name, 0, 0)
         case syntax.Index(base) | syntax.Attribute(base):
             yield from entries_of(base, tables, bound)
-        case syntax.IfElse(then, _, otherwise):
+        case syntax.IfElse(then, _, otherwise) | syntax.Binary("or", then, otherwise):
             yield from shares_of(then, tables, bound)
             yield from shares_of(otherwise, tables, bound)
         case syntax.Call(_, arguments) if isinstance(called, Expansion):

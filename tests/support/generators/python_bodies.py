@@ -53,6 +53,12 @@ PLAIN = {
         *("next((x# for x# in <list> if x# > <int>), <int>)", "next((6 // x# for x# in <list> if 2 // x#), l[0])"),
         *("next((x# - y# for x#, y# in <pairs> if y#), 7)", "max(<int>, *<bag>)", "min(*<pair>)", "m.get(*<pair>)"),
         "next((x# * 3 + y# for x# in <list> for y# in <list> if y# > x#), -1)",
+        *(
+            "o or <int>",
+            "<map>.get(<int>) or o or <int>",
+            "len({1: l}.get(n) or <list>)",
+            "({1: t}.get(n) or <pair>)[0]",
+        ),
     ],
     "bool": [
         *("not <test>", "bool(<test>)", "<bool> and <bool>", "<bool> or <bool>", "o is None", "o is not None"),
@@ -143,12 +149,14 @@ PLAIN = {
         "for x# in <list>:\n    r += x#\nelse:\n    r += 1",
         "for x# in l:\n    for y# in k:\n        if x# == y#: break\n    else:\n        break\nelse:\n    r = 7",
         "if <test>:\n    <statement>\nelif <test>:\n    <statement>",
+        *("r = m[r] = <int>", "r = x# = l.pop()\nr += x#"),
+        "match o, <int>:\n    case (None, 0 | 1):\n        r = 7\n    case (_, x#) if x# > n:\n        r = x#",
     ],
 }
 RISKY = {
     "int": [
         *("list(<bag>)[0]", "list(<bag>)[-1]", "list(<bag>).index(<int>)", "<int> or <int>", "<int> and <int>"),
-        *("0 + max(<bag>, key=lambda x#: x# % 2)", "sum(i# * x# for i#, x# in enumerate(<bag>))", "o or <int>"),
+        *("0 + max(<bag>, key=lambda x#: x# % 2)", "sum(i# * x# for i#, x# in enumerate(<bag>))", "o and <int>"),
         *("sum(x# * y# for x#, y# in zip(<bag>, <list>))", "1 if o else 2", "int(n / 2)"),
     ],
     "bool": [
@@ -196,7 +204,6 @@ FOREIGN = {
             "r |= 1",
             "r /= 2",
             "l *= 2",
-            "r = n = 1",
             "r = 1; n = 2",
             "r == 1",
         ),

@@ -1,9 +1,12 @@
 """Generates random syntax trees that are grammatical but not necessarily well typed."""
 
+import re
+
 from hypothesis import strategies as st
 
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
+from dscheck.language.formatting.expressions import SUM, format_operand
 from dscheck.language.grammar.layout import comments
 from dscheck.language.keywords import WORDS
 
@@ -82,8 +85,10 @@ formulas = st.recursive(
     lambda inner: temporal(inner) | larger(inner),
     max_leaves=6,
 ).filter(lambda formula: not (isinstance(formula, syntax.Temporal) and formula.operator == "~>"))
+# A type that begins with a comma in parentheses is a tuple type.
+lower_bounds = small.filter(lambda bound: not re.match(r"\(.*,", format_operand(bound, SUM)))
 plain_types = st.builds(syntax.NamedType, names | st.sampled_from(["bool", "int", "stamp"])) | st.builds(
-    syntax.RangeType, small, small
+    syntax.RangeType, lower_bounds, small
 )
 types = st.recursive(
     plain_types | st.builds(syntax.InlineEnum, tuples(identifiers, 2)),
@@ -120,6 +125,7 @@ simple_statements = st.one_of(
     st.builds(syntax.CallHelper, identifiers, tuples(small)),
     st.builds(syntax.ParallelAssignment, st.tuples(targets, targets), st.tuples(small, small)),
     st.builds(syntax.ParallelAssignment, st.tuples(targets, targets), st.tuples(small)),
+    st.builds(syntax.ChainedAssignment, tuples(targets, 2), small),
     st.builds(syntax.Delete, tuples(targets, 1)),
     st.builds(
         syntax.CallMethod,
@@ -144,6 +150,7 @@ statements = st.recursive(
         st.builds(syntax.For, binders, blocks_of(inner)),
         st.builds(syntax.For, binders, st.tuples(st.builds(syntax.For, binders, blocks_of(inner), st.just(True)))),
         st.builds(syntax.Choose, binders, blocks_of(inner)),
+        st.builds(syntax.Match, small, tuples(st.builds(syntax.Case, small, maybe_small, blocks_of(inner)), 1, 2)),
     ),
     max_leaves=5,
 )

@@ -12,6 +12,7 @@ from math import inf
 from typing import Any, NamedTuple
 
 from dscheck.language import syntax
+from dscheck.language.syntax.traversal import operands_of
 from tests.support.oracles.interpreter import python_forms
 from tests.support.oracles.interpreter.insertion_order import in_insertion_order
 from tests.support.oracles.interpreter.values import (
@@ -101,8 +102,10 @@ class Evaluator:
             case syntax.Scaled(operand, factor):
                 return self.required(operand) * self.program.fraction(factor) // 1
             case syntax.Binary("and" | "or" as word, left, right) if node.span in self.program.converted:
-                first = self.value(left)
-                return first if bool(first) == (word == "or") else self.value(right)
+                for first in map(self.value, operands_of(word, left)):
+                    if python_forms.is_true(first) == (word == "or"):
+                        return first
+                return self.value(right)
             case syntax.Binary():
                 return self._binary(node.operator, node.left, node.right)
             case syntax.Comparison(operands, operators):

@@ -15,7 +15,7 @@ def function(name, values):
         case "range", _:
             return tuple(range(*values))
         case "reversed", [items]:
-            return items[::-1]
+            return tuple(elements(items))[::-1]
         case "enumerate", _:
             return tuple(enumerate(*values))
         case "zip", _:
