@@ -61,7 +61,7 @@ def check(
         seed: the seed of guided search.
         disk: a directory in which to store states when memory is full.
         cluster: a Ray cluster that runs the checks side by side: `HOST:PORT`, `auto` or `local:N`.
-        strict: a check or block that has a vacuity warning is not met, as with `--strict`.
+        strict: a check or block that has a warning or a doubt is not met, as with `--strict`.
 
     Returns:
         The report, which prints as it does on the command line. Errors in a spec are reported, not raised.

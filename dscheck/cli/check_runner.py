@@ -155,7 +155,7 @@ LIMIT_OPTIONS = (
 )
 _REPORT_OPTIONS = (
     *FORMAT_OPTIONS,
-    click.option("--strict/--no-strict", help="Fail a check that has a vacuity warning."),
+    click.option("--strict/--no-strict", help="Fail a check that has a warning or a doubt."),
     click.option("-v", "--verbose", is_flag=True, help="Print the details of every check, with all runs and diagrams."),
     QUIET_OPTION,
 )

@@ -500,8 +500,9 @@ def _with_doubted_parts(result: _Result) -> _Result:
     assert isinstance(result, CheckResult)
     properties = []
     for prop in result.properties:
-        note = "" if prop.switched_off else doubt_note(prop.name, prop.outcome, result.warnings)
+        relevant = (one for one in result.warnings if one.concerns or not prop.switched_off)
+        note = doubt_note(prop.name, prop.outcome, relevant)
         if note and prop.note:  # Such as the value of a `chance`.
             note = f"{note}: {prop.note}"
-        properties.append(replace(prop, outcome=Outcome.UNKNOWN, note=note) if note else prop)
+        properties.append(replace(prop, outcome=Outcome.UNKNOWN, note=note, switched_off=False) if note else prop)
     return replace(result, properties=tuple(properties))

@@ -53,9 +53,11 @@ from dscheck.model_checking.verdicts.open_traps import without_open_traps
 from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.model_checking.verdicts.unfinished.initial_states import limit_initial_states, with_fewer_initial_states
 from dscheck.model_checking.verdicts.vacuity.follow_up_searches import with_initial_tightness
+from dscheck.model_checking.verdicts.vacuity.ghosts import unassigned_ghosts
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import with_implicit_premises
 from dscheck.model_checking.verdicts.vacuity.passes import with_follow_up_searches, with_tracked_premises
 from dscheck.model_checking.verdicts.vacuity.pruned_start import with_pruned_start
+from dscheck.model_checking.verdicts.vacuity.switched_off_properties import all_switched_off, with_switched_off
 from dscheck.results.verdict import CheckResult, Outcome
 
 if TYPE_CHECKING:
@@ -97,7 +99,7 @@ def run_check(
     if plan.every and options.at_random is None:
         from dscheck.model_checking.verdicts.parameterized import for_every_size
 
-        return for_every_size(checked, plan, options, report_progress)
+        return _with_doubts_of_proof(check, for_every_size(checked, plan, options, report_progress))
     if any(block.met is False for block in proofs.values()):
         return refuted_result(checked, plan, system, options, proofs)
     if options.at_random is None:
@@ -109,6 +111,19 @@ def run_check(
 
         result = replace(result, graph=state_graph_of(system, of=plan.name))
     return with_proofs(result, system, proofs, blocks.reported)
+
+
+def _with_doubts_of_proof(check: RunningCheck, result: CheckResult) -> CheckResult:
+    """Add to a proof for every size the doubts that depend on no size."""
+    checked, system = check.checked, check.system
+    if result.outcome is not Outcome.HOLDS:
+        return result
+    doubts = tuple(unassigned_ghosts(checked, system, result.properties))
+    properties = result.properties
+    if all(size > 1 for name, size in system.processes.items() if not checked.processes[name].singleton):
+        properties = with_switched_off(system, properties, doubts)  # Otherwise the declared size may be the switch.
+        doubts += tuple(all_switched_off(checked, check.plan, system, properties))
+    return replace(result, properties=properties, warnings=(*result.warnings, *doubts))
 
 
 def _decided(check: RunningCheck, decide: Callable[[RunningCheck], CheckResult]) -> CheckResult:

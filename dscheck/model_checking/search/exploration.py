@@ -138,7 +138,7 @@ class Exploration:
         failed_in_abstraction: The implicit properties, such as `range`, that an abstraction violates.
         pruned_start: If the constraint has pruned every initial state, the sentence that says so.
         proof: How the invariants were proved, if not by this search.
-        possible_vacuity: A warning for each follow-up search for vacuity that a limit has stopped.
+        possible_vacuity: The doubts of the follow-up searches for vacuity, and a warning for each that a limit stopped.
     """
 
     end: SearchEnd

@@ -40,6 +40,7 @@ from dscheck.model_checking.verdicts.vacuity.triggers import unchecked_endless_t
 from dscheck.model_checking.verdicts.vacuity.unordered_values import unordered_iterations
 from dscheck.results.blame import blamed_variables
 from dscheck.results.counterexample import Counterexample
+from dscheck.results.spec_doubts import SpecDoubt
 from dscheck.results.sweep import SweepCell, SweepRow
 from dscheck.results.verdict import Caution, CheckResult, Outcome, PropertyResult
 
@@ -79,7 +80,7 @@ def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
         check.observer(replace(progress, check=heading.title, warning=""))
 
     searches = _search_until_decided(replace(check, observer=observe), [*kinds, *built_in_names(check.checked)])
-    results = [search.result for search in searches]
+    results = [searches[0].result, *(_without_all_off(search.result) for search in searches[1:])]
     properties = {name: PropertyResult(name, kind, Outcome.UNKNOWN) for name, kind in kinds.items()}
     runs: dict[str, Counterexample] = {}
     for result in results:
@@ -101,6 +102,11 @@ def decide_row(check: RowCheck, heading: SweepRow) -> SweepRow:
     held = {cell.name for cell in cells if cell.outcome in _PASSES and not cell.is_goal}
     passing = [one for one in results if any(prop.outcome in _PASSES and prop.name in held for prop in one.properties)]
     return _with_qualifiers(check, row, passing)
+
+
+def _without_all_off(result: CheckResult) -> CheckResult:
+    """A later search has only the properties that are left, so it cannot tell that all of the row's are off."""
+    return replace(result, warnings=tuple(one for one in result.warnings if one.name != SpecDoubt.ALL_SWITCHED_OFF))
 
 
 def applicable_kinds(checked: CheckedSpec, plan: Plan) -> tuple[dict[str, str], dict[str, str]]:
@@ -239,6 +245,7 @@ def _with_qualifiers(check: RowCheck, row: SweepRow, passing: Iterable[CheckResu
         warnings += (*ambiguous_settings(check.checked, check.plan), *result.warnings)
         warnings += idle_assumption_warnings(result.properties)
         notes += (note for note in result.notes if note not in result.routine_notes)
+        notes += (f"the constants switch off {prop.name}" for prop in result.properties if prop.switched_off)
     return replace(
         row,
         assumptions=tuple(dict.fromkeys(assumptions)),

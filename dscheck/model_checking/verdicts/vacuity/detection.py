@@ -13,11 +13,9 @@ from dscheck.base.limits import SearchEnd
 from dscheck.base.property_kinds import KINDS, Claim
 from dscheck.base.source import on_one_line
 from dscheck.language import syntax
-from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.read_sets import reads_in
 from dscheck.model_checking.model.analysis.traversal import conjuncts
 from dscheck.model_checking.model.expressions import Expression
-from dscheck.model_checking.model.lowering.context import TRUE
 from dscheck.model_checking.model.system import Property, Rule, System
 from dscheck.model_checking.model.temporal import Compound, range_test, subformulas
 from dscheck.model_checking.search.exploration import Exploration
@@ -27,6 +25,7 @@ from dscheck.model_checking.verdicts.vacuity.endless_runs import final_cautions
 from dscheck.model_checking.verdicts.vacuity.follow_up_searches import AT_START, MAPPING_CHANGES
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import HAS_ELEMENT, empty_range_text
 from dscheck.model_checking.verdicts.vacuity.remedies import leaving_out
+from dscheck.model_checking.verdicts.vacuity.switches import Switches
 from dscheck.model_checking.verdicts.vacuity.triggers import Side, elif_after, never_runs, switched_on, triggers_in
 from dscheck.results.spec_doubts import SpecDoubt
 from dscheck.results.verdict import Caution, Outcome, doubt
@@ -53,16 +52,17 @@ def cautions(
         return tuple(_not_reached(exploration))
     never_taken = _sides_never_taken(system, exploration)
     forbidden = {side for side in never_taken if _must_not_run(system, side)}
+    switches = Switches(system)
     warnings = [
         *_without_instances(system),
-        *_unused_rules(system, exploration, forbidden, near_misses),
+        *_unused_rules(system, exploration, switches, forbidden, near_misses),
         *(
             _unused_branch(system, side, line, near_misses)
             for side, line in never_taken.items()
-            if side not in forbidden
+            if side not in forbidden and side not in switches.sides_off
         ),
     ]
-    warnings += _false_premises(system, exploration)
+    warnings += _false_premises(system, exploration, switches)
     if system.starts_midway:  # The scenario has usually completed some phases of the protocol.
         warnings = [_as_remark(warning, "after the scenario, ") for warning in warnings]
     warnings += final_cautions(system, exploration)
@@ -73,7 +73,7 @@ def _as_remark(warning: Caution, prefix: str) -> Caution:
     return Caution("remark", prefix + warning.text, warning.line, "" if warning.kind == "doubt" else warning.detail)
 
 
-def _false_premises(system: System, exploration: Exploration) -> Iterator[Caution]:
+def _false_premises(system: System, exploration: Exploration, switches: Switches) -> Iterator[Caution]:
     """Yield a doubt for each premise that is never true, except those of `final:`."""
     properties = {item.name: item for item in system.properties}
     at_ends = {(item.name, text) for item in system.properties if item.kind == "final" for text, _ in item.antecedents}
@@ -83,7 +83,7 @@ def _false_premises(system: System, exploration: Exploration) -> Iterator[Cautio
         if exploration.kinds[name] == "assumption":
             continue  # An unused assumption is reported as a violation instead.
         item = properties.get(name)
-        if item is not None and _switched_off(system, item, dict(item.antecedents).get(text, TRUE)):
+        if item is not None and switches.falsify_premise(item, text.removeprefix(AT_START)):
             continue
         kind, remedy = SpecDoubt.FALSE_PREMISE, leaving_out(system, name)
         if text == MAPPING_CHANGES:
@@ -101,18 +101,9 @@ def _false_premises(system: System, exploration: Exploration) -> Iterator[Cautio
         else:
             left = on_one_line(text)
             problem = "`quiet` is never true" if text == "quiet" else f"its left side `{left}` is never true"
-            unreachable = f"if it is meant to be unreachable, state `not ({left})` in an invariant instead"
+            unreachable = f"if it is meant to be unreachable, state `not ({left})` instead of the implication"
             remedy = f"look for the step that should make it true; {unreachable}\n{remedy}"
         yield doubt(kind, f"{name}: {problem}", system.source.line_of(item and item.span), remedy, [name])
-
-
-def _switched_off(system: System, item: Property, left: Expression) -> bool:
-    """Return whether the constants alone falsify an antecedent, so that it belongs to another variant of the spec.
-
-    A liveness property over an empty set still gets a warning, unless some process set is empty.
-    """
-    empty = item.claim is Claim.LIVENESS and not item.instances
-    return constant_truth(left) is False and (not empty or 0 in system.processes.values())
 
 
 def _without_instances(system: System) -> Iterator[Caution]:
@@ -163,13 +154,16 @@ def _not_reached(exploration: Exploration) -> list[Caution]:
 
 
 def _unused_rules(
-    system: System, exploration: Exploration, forbidden: set[Side], near_misses: _Details
+    system: System, exploration: Exploration, switches: Switches, forbidden: set[Side], near_misses: _Details
 ) -> list[Caution]:
     # One declaration can produce several rules: a handler has one for each process set that sends its message.
     fired: dict[tuple[int, str], int] = {}
     first: dict[tuple[int, str], Rule] = {}
     honestly: set[tuple[int, str]] = set()
-    enabled = set(map(id, switched_on(system, forbidden)))
+    if all(count for rule, count in zip(system.rules, exploration.fired, strict=True) if rule.span):
+        enabled = set(map(id, system.rules))
+    else:
+        enabled = set(map(id, switched_on(system, {*forbidden, *switches.sides_off}, switches.rules_on)))
     for rule, count in zip(system.rules, exploration.fired, strict=True):
         if (
             rule.span is None

@@ -41,6 +41,7 @@ from dscheck.model_checking.verdicts.vacuity.implicit_premises import (
     speaks_of_crashes,
     with_all_up,
 )
+from dscheck.model_checking.verdicts.vacuity.switches import Switches
 from dscheck.model_checking.verdicts.vacuity.triggers import trigger_of, unchecked_endless_timers
 from dscheck.results.spec_doubts import SpecDoubt
 from dscheck.results.verdict import Caution, Outcome, doubt
@@ -107,6 +108,7 @@ def final_cautions(system: System, exploration: Exploration) -> Iterator[Caution
         return
     premises = dict(final.antecedents)
     never_true = [text for name, text in exploration.unexercised if name == DEADLOCK and text in premises]
+    never_true = [text for text in never_true if text == RUN_ENDS or not Switches(system).falsify(premises[text])]
     if not never_true or _is_about_no_end(system):
         return
     if RUN_ENDS in never_true:

@@ -16,6 +16,7 @@ from dscheck.model_checking.verdicts.vacuity.follow_up_searches import (
     with_vacuous_premises,
     with_vacuous_step_properties,
 )
+from dscheck.model_checking.verdicts.vacuity.goals_already_true import with_goals_already_true
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import without_implicit_premises
 from dscheck.model_checking.verdicts.vacuity.unused_faults import with_unseen_faults
 
@@ -39,6 +40,7 @@ _AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
     with_closest_counts,
     with_vacuous_step_properties,
     with_vacuous_premises,
+    with_goals_already_true,
     with_timed_ends,
     with_excluded_ends,
     with_unseen_faults,

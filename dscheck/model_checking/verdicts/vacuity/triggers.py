@@ -8,14 +8,14 @@ triggers `beat`. If the receiver answers, the timer restarts itself, although it
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from functools import partial
 
 from dscheck.base.property_kinds import Claim
 from dscheck.model_checking.model.analysis.folding import constant_truth, is_empty
 from dscheck.model_checking.model.domains import Id
 from dscheck.model_checking.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
-from dscheck.model_checking.model.expressions import Apply, Literal
+from dscheck.model_checking.model.expressions import Apply, Bound, Expression, Literal
 from dscheck.model_checking.model.system import Rule, System
 from dscheck.model_checking.model.timer_entries import is_start
 
@@ -60,14 +60,13 @@ def _is_on_cycle(start: Trigger, caused: dict[Trigger, set[Trigger]]) -> bool:
     return start in reached
 
 
-def switched_on(system: System, forbidden: Collection[Side] = ()) -> list[Rule]:
-    """Return the rules that the constants do not disable.
+def switched_on(system: System, forbidden: Collection[Side] = (), among: Iterable[Rule] | None = None) -> list[Rule]:
+    """Return the rules that the constants do not disable, of all or of those `among` them.
 
     A rule also counts as disabled if only disabled rules and `forbidden` branches send its message or start its timer.
     """
-    enabled = [
-        rule for rule in system.rules if constant_truth(rule.guard) is not False and not _has_no_binding(system, rule)
-    ]
+    rules = system.rules if among is None else among
+    enabled = [rule for rule in rules if constant_truth(rule.guard) is not False and not _has_no_binding(system, rule)]
     every = {cause for rule in system.rules for cause in triggers_in(rule.body, written=True)}
     while True:
         bodies = (system.initial, *(rule.body for rule in enabled))
@@ -82,6 +81,15 @@ def _has_no_binding(system: System, rule: Rule) -> bool:
     """Return whether the constants leave a parameter without values. A quorum larger than its set is still a bug."""
     is_excused = rule.kind != "quorum" or 0 in system.processes.values()
     return is_excused and any(is_empty(parameter.over) for parameter in rule.parameters)
+
+
+def is_nobody(collection: Expression) -> bool:
+    """Return whether the constants make a collection empty, as `N = 1` does with `others`."""
+    match collection:
+        case Apply("difference", (Literal(everyone), Apply("set", (Bound(domain=Id(size=1)),)))):
+            return len(everyone) <= 1
+        case _:
+            return is_empty(collection)
 
 
 def trigger_of(rule: Rule) -> Trigger:
@@ -118,6 +126,8 @@ def triggers_in(
                     yield from inside(otherwise, message)
             case LetIn(_, Apply("message", (Literal(kind), *_)), body):
                 yield from inside(body, kind)
+            case ForEach(_, over, _) if not written and is_nobody(over):
+                pass
             case LetIn(_, _, body) | ForEach(_, _, body) | Choose(_, _, body):
                 yield from inside(body, message)
             case _:

@@ -1,6 +1,6 @@
-"""Vacuity warnings for the faults in a check's settings that no execution contains.
+"""Doubts about the faults in a check's settings that no execution contains.
 
-Every fault that the settings allow occurs in a complete search, or it gets a warning, unless it is excused.
+Every fault that the settings allow occurs in a complete search, or it gets a doubt, unless it is excused.
 Rule counts miss a reset, the loss of a persistent message, a crash inside `on start`, and a fault on a dead message
 that was eliminated. For those, a *probe* sets a flag where the fault occurs, and is searched with all its messages.
 """
@@ -26,6 +26,7 @@ from dscheck.model_checking.model.system import Property, Rule, System, Variable
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.verdicts.expectations import is_vacuity_due
 from dscheck.model_checking.verdicts.running_check import RunningCheck
+from dscheck.model_checking.verdicts.vacuity.switches import Switches
 from dscheck.results.spec_doubts import SpecDoubt
 from dscheck.results.verdict import Caution, Outcome, doubt
 
@@ -85,7 +86,7 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
         is_limited = fault != "total" and (fault, plan.configuration.duplicate) != ("duplicate", None)
         if plan.configuration.total == 0 and is_limited:
             reason, blocker = "faults.total is 0", "total"
-        elif setting.occurs():
+        elif setting.occurs() or (group == "network" and Switches(system).stop_all_messages()):
             continue
         else:
             reason, blocker = setting.reason(), setting.fault.prerequisite
