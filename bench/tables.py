@@ -151,6 +151,25 @@ HOLDING = Table(
     cap=30,
 )
 
+# Each has 100,000 to 2,000,000 states without reductions. The default should take at most 1.5 times as long.
+OVERHEAD = Table(
+    "what the automatic reductions cost a check that would soon finish without them",
+    {
+        **{name: HOLDING.rows[name] for name in ("ra-4", "cr-10", "central-8", "bully-4", "peterson-6")},
+        "ra-3": new_check(peer("ra"), "N = 3, R = 5"),
+        "twophase-8": new_check(peer("twophase"), "N = 8"),
+        "directory-4": new_check(model("directory"), "N = 4"),
+        "window-4": new_check(model("sliding_window"), "W = 4, ROOM = 6"),
+        "raft-messages": new_check(shipped("raft_messages"), "TERMS = 2, LOG = 1"),
+        "raft-log": new_check(shipped("raft_log"), "TERMS = 3"),
+        "ring-8": new_check(shipped("chang_roberts"), "N = 8"),
+        "commit-5": new_check(shipped("two_phase_commit"), "RMS = 5"),
+        "quorum-6": new_check(shipped("quorum_lock"), "N = 6"),
+    },
+    {"default": ONE_WORKER, "unreduced": f"--reduce none {ONE_WORKER}"},
+    cap=30,
+)
+
 LARGE_SHIPPED_STATES = 15_000  # The time of a smaller check is mostly start-up.
 
 
@@ -369,6 +388,7 @@ TABLES = {
     "cores": CORES,
     "histories": HISTORIES,
     "holding": HOLDING,
+    "overhead": OVERHEAD,
     "shipped": SHIPPED_CHECKS,
     "largest": LARGEST,
     "bugs": BUGS,

@@ -59,7 +59,7 @@ def require_local_analysis(
         if system.tallies:
             raise Refused("the spec has a quorum handler")
     elif any(mailbox.is_queued for mailbox in system.mailboxes):
-        raise Refused("the spec has persistent messages in a FIFO network")
+        raise Prevented("the spec has persistent messages in a FIFO network", None)
     for variable in system.variables:
         if holds_stamps(variable.domain) and not allows_clocks:
             raise Prevented(f"{variable.description} depends on the number and order of deliveries", variable.span)
@@ -77,6 +77,11 @@ def require_ordinary_messages(system: System) -> None:
 def is_fifo(system: System) -> bool:
     """Return whether the system has channels that keep their order."""
     return any(variable.role == "channel" and not isinstance(variable.domain, Bag) for variable in system.variables)
+
+
+def prefers_dead(system: System) -> bool:
+    """Return whether `dead` and `order` exclude each other, and `order` saves nothing until all faults are spent."""
+    return is_fifo(system) and any(rule.is_fault for rule in system.rules)
 
 
 def has_lamport_clocks(system: System) -> bool:

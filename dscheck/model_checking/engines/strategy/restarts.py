@@ -4,7 +4,8 @@
    with many symmetric processes it gets fewer.
 2. Restart with the reductions that need no long analysis: dead variables, symmetry, ranks and merged zones.
 3. While its levels grow, the search earns time for the other analyses (`pacing`): for `order` about as much as it has
-   taken itself, and for `dead` four times as much. Both earn twice as fast once it is long.
+   taken itself, and for `dead` four times as much. Both earn twice as fast once it is long, and a search that is
+   about to end gets neither.
 4. Restart whenever an analysis succeeds.
 5. When the memory is full, finish the analyses. Only then restart in the compact store.
 

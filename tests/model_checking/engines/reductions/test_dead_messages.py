@@ -13,6 +13,7 @@ from dscheck.base.options import NativeOptions
 from dscheck.model_checking.engines.effort import listening
 from dscheck.model_checking.engines.generated.stepper import GeneratedStepper
 from dscheck.model_checking.engines.local_steps import LocalStepper
+from dscheck.model_checking.engines.native import job
 from dscheck.model_checking.engines.reductions.dead_guesses import Guesses
 from dscheck.model_checking.engines.reductions.dead_messages import describe, inboxes_of
 from dscheck.model_checking.engines.reductions.local_states import LocalAnalysis
@@ -25,7 +26,7 @@ from dscheck.model_checking.search.stepper import Formulas
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.racing_protocols import racing_protocol
-from tests.support.oracles.unreduced_search import agree, compared, systems
+from tests.support.oracles.unreduced_search import agree, compared, random_protocol, systems
 
 ELECTION = """
 protocol Election
@@ -304,3 +305,47 @@ def test_random_runs_are_charged_a_try_for_each_step():
     with listening(lambda tries, _: reported.append(tries)):
         visits = list(islice(Sampler(system).run(), 10))
     assert reported == [len(steps) for _, steps in visits]
+
+
+HEDGED_READ = """protocol HedgedRead
+message Get, Value
+process Client[2]:
+    var pc: idle | waiting | done = idle
+    action ask when pc == idle:
+        pc = waiting
+        send Get to Cache
+    on Value:
+        if pc == waiting:
+            pc = done
+process Cache[3]:
+    on Get from c:
+        send Value to c
+network:
+    order fifo
+final: true
+"""
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("reduce", ["all", "auto"])
+@pytest.mark.parametrize(("faults", "has_dead"), [("faults: crash up to 1 of Client", True), ("", False)])
+def test_order_displaces_dead_in_a_fifo_network_only_without_faults(reduce, faults, has_dead, monkeypatch):
+    monkeypatch.setattr(restarts, "SMALL", 10)
+    monkeypatch.setattr(pacing, "SETUP_TRIES", 0)
+    monkeypatch.setattr(pacing._Credit, "spend", lambda *_: None)
+    monkeypatch.setattr(pacing, "BRIEF_TRIES", 10**6)
+    monkeypatch.setattr(job, "MIN_PACED_LEVEL", 1)
+    (system,) = systems(HEDGED_READ + faults)
+    notes = explore_system(system, reduce=reduce).notes
+    assert any(note.startswith("dead-message") for note in notes) == has_dead
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seeds", [range(8), *further_seeds(200, 25)])
+def test_all_reductions_agree_in_a_fifo_network(seeds):
+    outcomes = set()
+    for seed in seeds:
+        (system,) = systems(random_protocol(seed).replace("order unordered", "order fifo"))
+        whole, _ = compared(system, "all", 20_000)
+        outcomes.add(whole.outcomes["low"])
+    assert {"holds", "violated"} <= outcomes

@@ -27,6 +27,11 @@ def eager(monkeypatch):
     monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 1)
 
 
+def request_of(system, max_states=1_000_000):
+    """Under the default limit, `dead` does not wait for its fixed cost."""
+    return Request(system, "native", Limits(max_states=max_states), bool, None, NativeOptions(), time.monotonic())
+
+
 def test_a_small_check_is_one_unreduced_search():
     result = explore_system(RING, explain=True)
     same(result, explore_system(RING, reduce="none"))
@@ -67,7 +72,7 @@ def test_an_analysis_that_the_search_does_not_pay_for_is_dropped(eager, monkeypa
 @pytest.mark.parametrize(("other", "is_analysed"), [("order", True), ("dead", False)])
 def test_many_symmetric_processes_hasten_only_the_analysis_of_dead(other, is_analysed):
     system = system_of("protocol Many\nprocess Node[7]:\n    var x: bool = false\n    action go:\n        x = true\n")
-    auto = pacing.AutoReductions(Request(system, "native", Limits(), bool, None, NativeOptions(), time.monotonic()))
+    auto = pacing.AutoReductions(request_of(system))
     auto.rule_out(other)
     too_few = pacing.SETUP_TRIES * pacing.SYMMETRIC_TRANSITIONS_PER_TRY // 2
     auto.between_levels(iter([Level(pacing.MIN_PACED_LEVEL, too_few)]), lambda: None, is_symmetric=True)
@@ -77,10 +82,21 @@ def test_many_symmetric_processes_hasten_only_the_analysis_of_dead(other, is_ana
 @pytest.mark.parametrize(("other", "is_analysed"), [("order", True), ("dead", False)])
 def test_dead_is_analysed_sooner_than_order(other, is_analysed):
     system = system_of("protocol One\nprocess Node:\n    var x: bool = false\n    action go:\n        x = true\n")
-    auto = pacing.AutoReductions(Request(system, "native", Limits(), bool, None, NativeOptions(), time.monotonic()))
+    auto = pacing.AutoReductions(request_of(system))
     auto.rule_out(other)
     transitions = 2 * pacing.SETUP_TRIES * pacing.TRANSITIONS_PER_TRY
     auto.between_levels(iter([Level(pacing.MIN_PACED_LEVEL, transitions)]), lambda: None, is_symmetric=False)
+    assert bool(auto.decisions) is is_analysed
+
+
+@pytest.mark.parametrize(
+    ("growth", "max_states", "is_analysed"), [(1.1, None, False), (3, None, True), (1.1, 1_000_000, True)]
+)
+def test_dead_waits_until_the_search_is_likely_to_be_long(growth, max_states, is_analysed):
+    system = system_of("protocol One\nprocess Node:\n    var x: bool = false\n    action go:\n        x = true\n")
+    auto = pacing.AutoReductions(request_of(system, max_states))
+    levels = [Level(10_000, 500_000), Level(round(10_000 * growth), 1_000_000)]
+    auto.between_levels(iter(levels), lambda: None, is_symmetric=False)
     assert bool(auto.decisions) is is_analysed
 
 
@@ -88,7 +104,7 @@ def test_dead_is_analysed_sooner_than_order(other, is_analysed):
 def test_a_long_search_earns_twice_as_much(long_search, is_analysed, monkeypatch):
     monkeypatch.setattr(pacing, "LONG_SEARCH_TRANSITIONS", long_search)
     system = system_of("protocol One\nprocess Node:\n    var x: bool = false\n    action go:\n        x = true\n")
-    auto = pacing.AutoReductions(Request(system, "native", Limits(), bool, None, NativeOptions(), time.monotonic()))
+    auto = pacing.AutoReductions(request_of(system))
     too_few = pacing.SETUP_TRIES * pacing.TRANSITIONS_PER_TRY * 3 // 4
     auto.between_levels(iter([Level(pacing.MIN_PACED_LEVEL, too_few)]), lambda: None, is_symmetric=False)
     assert bool(auto.decisions) is is_analysed
