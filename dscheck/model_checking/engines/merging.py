@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from dscheck.base.limits import SearchEnd
 from dscheck.model_checking.model.system import System
-from dscheck.model_checking.search.exploration import Exploration, Notice, PartialResults
+from dscheck.model_checking.search.exploration import Coverage, Exploration, Notice, PartialResults
 from dscheck.model_checking.search.queries import queries_of
 from dscheck.results.verdict import Outcome
 
@@ -109,6 +109,20 @@ def with_findings(breadth_first: Exploration, guided: Exploration) -> Exploratio
         unexercised=breadth_first.unexercised,
         notes=breadth_first.notes,
     )
+
+
+def with_completed_proof(result: Exploration, guided: Exploration) -> Exploration:
+    """Make a proof complete that lacked only witnesses, if `with_findings` has added them from this guided search."""
+    missing = result.only_abstract
+    if missing is None or not missing.goals or Outcome.UNKNOWN in result.outcomes.values():
+        return result
+    seen = Coverage(
+        rules=frozenset(rule for rule in missing.rules if guided.fired[rule]),
+        branches=frozenset(branch for branch in missing.branches if guided.branches[branch]),
+        goals=missing.goals,
+    )
+    statistics = replace(result.statistics, complete=True)
+    return replace(result, end=SearchEnd.EXHAUSTED, statistics=statistics, only_abstract=missing.without(seen))
 
 
 def without_properties(result: Exploration, names: AbstractSet[str]) -> Exploration:

@@ -8,7 +8,8 @@ So it spans them all, and they know it only as one more limit, `Request.watch`. 
 
 Once the scout has a counterexample, breadth-first search gets a little more time to find a shortest one. Then comes its
 *cutoff*. If it finishes first, its result is reported. Otherwise the scout's runs are added to that result. The scout
-contributes nothing else, so it can never cause a pass. `_Order` lists the other schedules.
+contributes nothing else, so it proves nothing, though its witness may be all that a proof lacked. `_Order` lists the
+other schedules.
 """
 
 import sys
@@ -21,7 +22,7 @@ from dscheck.base.limits import OutOfTime, SearchEnd, end_of, memory_limit
 from dscheck.base.options import Limits, SearchMode
 from dscheck.base.progress import Progress
 from dscheck.base.property_kinds import KINDS, Claim, Method
-from dscheck.model_checking.engines.merging import FINISHED, with_notes
+from dscheck.model_checking.engines.merging import FINISHED, with_completed_proof, with_notes
 from dscheck.model_checking.engines.request import Request
 from dscheck.model_checking.engines.strategy.scout import RunEditor, Scout
 from dscheck.model_checking.engines.strategy.shares import Shares
@@ -224,6 +225,8 @@ class TwoLanes:
             self._announce_counterexample()  # Shortening and explaining the run may take seconds.
         result = self.scout.runs if result is None else self.scout.add_runs_to(result)
         assert result is not None
+        if self.scout.runs is not None and result.end is not SearchEnd.INTERRUPTED:
+            result = with_completed_proof(result, self.scout.runs)
         result = replace(with_notes(result, *self.scout.notes), end=interrupted or result.end)
         return with_notes(result, _CUT_OFF) if result.end is SearchEnd.CUTOFF else result
 

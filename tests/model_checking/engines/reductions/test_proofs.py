@@ -9,7 +9,7 @@ import pytest
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.model_checking.engines.local_steps import LocalStepper
-from dscheck.model_checking.engines.merging import not_searched
+from dscheck.model_checking.engines.merging import not_searched, with_completed_proof, with_findings
 from dscheck.model_checking.engines.reductions.attempts import Attempt, HeadStart
 from dscheck.model_checking.engines.reductions.interface import AnalysisCache, ReductionContext, SearchProblem
 from dscheck.model_checking.engines.reductions.proofs import prove_or_search
@@ -93,6 +93,17 @@ def test_goal_without_a_witness_leaves_the_check_incomplete(is_basic):
     result = decide([proof(GOAL)], stopped, stopped, is_basic=is_basic)
     assert (result.end, result.statistics.complete) == (SearchEnd.MAX_STATES, False)
     assert (result.outcomes["low"], result.outcomes["high"]) == (Outcome.HOLDS, Outcome.UNKNOWN)
+
+
+@pytest.mark.parametrize(("low", "high"), [("holds", "holds"), ("holds", "unknown"), ("unknown", "holds")])
+def test_witness_of_guided_search_completes_only_a_proof(low, high):
+    stopped = unfinished(SearchEnd.MAX_STATES)
+    result = decide([proof(GOAL.union(UNUSED["rule"]))], stopped, stopped)
+    result = replace(result, outcomes={**result.outcomes, "low": Outcome(low)})
+    guided = replace(stopped, outcomes={**stopped.outcomes, "high": Outcome(high)})
+    result = with_completed_proof(with_findings(result, guided), guided)
+    assert (result.end is SearchEnd.EXHAUSTED) == (low == high == "holds")
+    assert result.only_abstract.rules == UNUSED["rule"].rules
 
 
 def test_interrupted_confirmation_leaves_the_check_incomplete():
