@@ -7,6 +7,8 @@ import pytest
 import dscheck
 from dscheck.conformance.checker import _without_log
 from dscheck.conformance.moves import Habits
+from dscheck.conformance.validation import Validation
+from dscheck.verification.deciding.model_bounds import ADVICE_EFFORT
 from tests.support.fixtures.conformance_inputs import SPECS
 
 pytestmark = pytest.mark.second_tier
@@ -30,7 +32,9 @@ def declaration(name):
 
 @pytest.fixture
 def verify(tmp_path):
-    def run(spec, log, events="out got does_enter does_crash does_recover", *, is_timed=False, **options):
+    def run(
+        spec, log, events="out got does_enter does_crash does_recover", *, is_timed=False, order="total", **options
+    ):
         """Return the finding of conformance. In the log, `1 > Ack > 2` is a send and its delivery."""
         lines = []
         for line in log.split("; "):
@@ -44,7 +48,7 @@ def verify(tmp_path):
         (tmp_path / "run.log").write_text("\n".join(lines) + "\n", "utf-8")
         rules = tmp_path / "events.dsc"
         rules.write_text("".join(map(declaration, events.split())), "utf-8")
-        report = dscheck.verify(tmp_path / "run.log", SPECS / f"{spec}.dsc", rules=rules, order="total", **options)
+        report = dscheck.verify(tmp_path / "run.log", SPECS / f"{spec}.dsc", rules=rules, order=order, **options)
         return next(one for one in report.traces[0].findings if one.check == "conformance")
 
     return run
@@ -192,3 +196,47 @@ def test_process_without_events_is_excused_only_in_a_log_that_omits_steps(omits_
     problem = SimpleNamespace(habits=Habits(omits_steps=omits_steps), classes=SimpleNamespace(representatives={}))
     matcher = SimpleNamespace(system=SimpleNamespace(processes={"Client": 1}))
     assert _without_log(problem, matcher) == expected
+
+
+ENTRY = "c1 sends Request to server; server sends Grant to c1; c1 sends Release to server"
+
+
+@pytest.mark.parametrize(
+    ("log", "options", "outcome"),
+    [
+        (f"{ENTRY}; {ENTRY}; {ENTRY}", {}, "accepted"),
+        (f"{ENTRY}; {ENTRY}; {ENTRY}", {"constants": {"ENTRIES": 2}}, "rejected"),
+        (f"{ENTRY}; {ENTRY}; server sends Grant to c1", {}, "rejected"),
+    ],
+    ids=["outgrown", "stated bound", "grant without a request"],
+)
+def test_sends_only_takes_the_bounds_for_programs(verify, log, options, outcome):
+    assert verify("centralized_lock", log, "out", sends_only=True, **options).outcome == outcome
+
+
+@pytest.fixture
+def searches(monkeypatch):
+    """The validation and the kind of finding of each search."""
+    found = []
+    search = Validation._search
+
+    def recorded(validation, order):
+        finding = search(validation, order)
+        found.append((validation, finding.kind))
+        return finding
+
+    monkeypatch.setattr(Validation, "_search", recorded)
+    return found
+
+
+def test_the_search_for_larger_bounds_has_a_budget(verify, searches):
+    finding = verify("centralized_lock", "; ".join([ENTRY] * 3), "out", sends_only=True, constants={"ENTRIES": 2})
+    assert finding.data["outgrown"] == {"ENTRIES": 4}
+    assert searches[0][0]._limit > searches[-1][0]._limit == ADVICE_EFFORT
+
+
+def test_a_log_that_ends_within_a_step_is_searched_in_one_interleaving(verify, searches):
+    log = "c1 > Request > server; server > Grant > c1; c2 > Request > server; c1 > Release > server"
+    verify("centralized_lock", log, order=None, is_timed=True)
+    cut = [validation for validation, kind in searches if kind == "unfinished step"]
+    assert len(set(cut)) == len(cut) > 0

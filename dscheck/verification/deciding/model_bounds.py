@@ -17,9 +17,11 @@ from dscheck.language.checked import CheckedSpec, ConstantMeaning, walk_with_cal
 from dscheck.language.syntax.traversal import walk
 from dscheck.model_checking.model.system import System
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED, as_options
 
 Validate = Callable[[Mapping[str, int]], TraceFinding]
+ADVICE_EFFORT = 2_000  # of each validation. A match takes a few states for each step, but a refusal all interleavings.
 _MAX_DOUBLINGS = 8
 
 
@@ -40,7 +42,7 @@ def with_outgrown_bounds(
     """
     if "event" not in finding.data:
         return finding
-    bounds = {name: int(settings[name]) for name in _bounds_of(checked) if settings.get(name, "").isdecimal()}
+    bounds = {name: int(settings[name]) for name in bounds_of(checked) if settings.get(name, "").isdecimal()}
     with suppress(SpecError, LimitReached):
         raised, result = _doubled(finding, bounds, validate)
         if raised == bounds:
@@ -54,14 +56,17 @@ def with_outgrown_bounds(
 
 
 def _doubled(finding: TraceFinding, bounds: dict[str, int], validate: Validate) -> tuple[dict[str, int], TraceFinding]:
-    """Double all bounds for as long as more of the trace matches."""
+    """Double all bounds for as long as more of the trace matches, or the budget does not suffice to tell."""
+    larger = bounds
     for _ in range(_MAX_DOUBLINGS if bounds else 0):
-        larger = {name: max(2 * value, value + 1) for name, value in bounds.items()}
+        larger = {name: max(2 * value, value + 1) for name, value in larger.items()}
         result = validate(larger)
+        if result.kind == FindingKind.TOO_MANY and "explained" not in result.counts:
+            continue
         if _progress(result) <= _progress(finding):
             break
         bounds, finding = larger, result
-        if "event" not in finding.data:
+        if "event" not in finding.data and finding.kind != FindingKind.TOO_MANY:
             break
     return bounds, finding
 
@@ -107,7 +112,7 @@ def _constants_of(declaration: syntax.Property, checked: CheckedSpec) -> set[str
     return found
 
 
-def _bounds_of(checked: CheckedSpec) -> list[str]:
+def bounds_of(checked: CheckedSpec) -> list[str]:
     """Return the constants that bound a range or a list, except those that give a number of processes."""
 
     def names_in(kind: type, field: str) -> set[str]:

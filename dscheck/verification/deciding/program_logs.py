@@ -36,6 +36,7 @@ from dscheck.traces.finding import (
     working_data,
 )
 from dscheck.traces.finding_kinds import FindingKind
+from dscheck.verification.deciding.model_bounds import bounds_of
 
 PROGRAM_CHECK = "real_programs"
 _HEADING = re.compile(r'^protocol \w+ ".+"', re.MULTILINE)
@@ -58,19 +59,26 @@ def has_program_check(checked: CheckedSpec) -> bool:
     return any(check.name.name == PROGRAM_CHECK for check in checked.checks)
 
 
-def with_program_check(checked: CheckedSpec, overridden: Iterable[str]) -> CheckedSpec:
-    """Keep only the check for programs, without the settings that the user has `overridden`."""
+def with_program_check(checked: CheckedSpec, overridden: Iterable[str], *, only_bounds: bool) -> CheckedSpec:
+    """Keep only the check for programs, without the settings that the user has `overridden`.
+
+    With `only_bounds`, it keeps only the constants that bound a range or a list, and so allows no other design.
+    """
     keys = {full_key(checked, key) for key in overridden}
     check = next(check for check in checked.checks if check.name.name == PROGRAM_CHECK)
-    kept = (one for one in check.settings if full_key(checked, ".".join(part.name for part in one.key)) not in keys)
-    return replace(checked, checks=(replace(check, settings=tuple(kept)),))
+    settings = [(full_key(checked, ".".join(part.name for part in one.key)), one) for one in check.settings]
+    if only_bounds:
+        bounds = bounds_of(checked)
+        settings = [(key, one) for key, one in settings if key in bounds]
+    kept = tuple(one for key, one in settings if key not in keys)
+    return replace(checked, checks=(replace(check, settings=kept),))
 
 
-def with_program_note(accepted: TraceFinding, declared: System, used: System) -> TraceFinding:
+def with_program_note(accepted: TraceFinding, declared: System, used: System, *, only_bounds: bool) -> TraceFinding:
     """Say that the check for programs applied, and which safety properties of the `declared` system it omits."""
     checked = {one.name for one in used.properties}
     safety = (one.name for one in declared.properties if KINDS[one.kind].is_monitored)
-    text = f"The settings of the check `{PROGRAM_CHECK}` apply"
+    text = f"The {'bounds' if only_bounds else 'settings'} of the check `{PROGRAM_CHECK}` apply"
     if omitted := [f"`{name}`" for name in safety if name not in checked]:
         text += f", without {', '.join(omitted)}"
     return assuming(accepted, Assumption(AssumptionKind.SCOPE, f"{text}; --check selects others."))
@@ -80,7 +88,7 @@ def with_spec_advice(finding: TraceFinding, trace: Trace, checked: CheckedSpec, 
     """Say if a rejection may be due to a spec, or to settings, that are not fitted to programs.
 
     Args:
-        skips_check: `--sends-only` has kept the declared settings.
+        skips_check: `--sends-only` has taken only the bounds from the check for programs.
     """
     if finding.outcome is not TraceOutcome.REJECTED:
         return finding

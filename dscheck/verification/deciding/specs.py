@@ -15,7 +15,7 @@ from dscheck.base.options import setting_text
 from dscheck.base.property_kinds import KINDS
 from dscheck.base.source import SourceFile
 from dscheck.base.wording import listed
-from dscheck.conformance.checker import conforms
+from dscheck.conformance.checker import EFFORT, conforms
 from dscheck.conformance.endings.ending import Ending
 from dscheck.conformance.endings.verdicts import validate_finished
 from dscheck.conformance.moves import Habits
@@ -50,7 +50,7 @@ from dscheck.traces.finding import ONE_PROCESS, TraceFinding, TraceOutcome, doub
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.options import VerifyOptions, names_a_spec
-from dscheck.verification.deciding.model_bounds import with_outgrown_bounds, without_ranges
+from dscheck.verification.deciding.model_bounds import ADVICE_EFFORT, with_outgrown_bounds, without_ranges
 from dscheck.verification.deciding.program_logs import (
     PROGRAM_CHECK,
     has_program_check,
@@ -143,31 +143,37 @@ class TraceSpecs:
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
 
-        checked, check, _ = self._settings(path, trace, file)
+        checked, check, constants = self._settings(path, trace, file)
         has_chosen_settings = check is not None or trace.header.spec is not None  # by `--check`, or by the header
-        may_use_program_check = not has_chosen_settings and not sends_only and has_program_check(checked)
+        may_use_program_check = not has_chosen_settings and has_program_check(checked)
         is_program = is_program_log(trace) and may_use_program_check  # Then `real_programs` gives the settings.
+        if is_program and sends_only:
+            is_program = bool(with_program_check(checked, constants, only_bounds=True).checks[0].settings)
+        steps_with = partial(self._steps_of, path, trace, file, only_bounds=sends_only)
 
         def attempt(raised: Mapping[str, int], habits: Habits, effort: int, *, as_program: bool) -> TraceFinding:
             """Validate once. `raised` has larger values for bounds that the run may have outgrown, such as `TERMS`."""
-            own = self._steps_of(path, trace, file, keeps_pauses=keeps_pauses, raised=raised, as_program=as_program)
+            own = steps_with(keeps_pauses=keeps_pauses, raised=raised, as_program=as_program)
             time = None
             if options.check_durations:
                 time = time_settings(*self._origins[own], trace, options, self._declarations, log_spans)
             finding = validate(own.system, steps=own, habits=habits, effort=effort, time=time)
             if not as_program or finding.outcome is not TraceOutcome.ACCEPTED:
                 return finding
-            return with_program_note(finding, steps.system, own.system)
+            return with_program_note(finding, steps.system, own.system, only_bounds=sends_only)
 
-        def with_constants(raised: Mapping[str, int]) -> TraceFinding:
-            own = partial(attempt, raised)
-            return validate_with_habits(trace, steps.system, own, as_program=is_program, sends_only=sends_only)
+        def with_constants(raised: Mapping[str, int], max_effort: int = EFFORT) -> TraceFinding:
+            def limited(habits: Habits, effort: int, *, as_program: bool) -> TraceFinding:
+                return attempt(raised, habits, min(effort, max_effort), as_program=as_program)
+
+            return validate_with_habits(trace, steps.system, limited, as_program=is_program, sends_only=sends_only)
 
         bounds = dict(steps.system.settings)
         if is_program:
-            lifted = self._steps_of(path, trace, file, as_program=True).system.settings
+            lifted = steps_with(as_program=True).system.settings
             bounds = {name: value for name, value in bounds.items() if lifted.get(name) == value}
-        finding = with_outgrown_bounds(with_constants({}), checked, steps.system, bounds, with_constants)
+        briefly = partial(with_constants, max_effort=ADVICE_EFFORT)
+        finding = with_outgrown_bounds(with_constants({}), checked, steps.system, bounds, briefly)
         finding = with_spec_advice(finding, trace, checked, skips_check=sends_only and check is None)
         if finding.outcome is TraceOutcome.ACCEPTED and (lost := self._lost_settings(path, trace, file, steps.system)):
             cause = f"The header's settings are for {trace.header.spec}, which was not found and may be this spec."
@@ -298,15 +304,24 @@ class TraceSpecs:
         keeps_pauses: bool = False,
         raised: Mapping[str, int] | None = None,
         as_program: bool = False,
+        only_bounds: bool = False,
     ) -> Steps:
         checked, name, constants = self._settings(path, trace, file)
         if raised:
             checked = without_ranges(checked)
             constants = {**constants, **{one: str(raised[one]) for one in raised}}
         if as_program:
-            checked = with_program_check(checked, constants)
+            checked = with_program_check(checked, constants, only_bounds=only_bounds)
             name = PROGRAM_CHECK
-        key = (path, name, as_program, keeps_pauses, bool(raised), *sorted(constants.items()))
+        key = (
+            path,
+            name,
+            as_program,
+            as_program and only_bounds,
+            keeps_pauses,
+            bool(raised),
+            *sorted(constants.items()),
+        )
         if key not in self._steps:  # Traces with equal settings share compiled code.
             self._steps[key] = Steps(self._lowered(checked, name, constants, keeps_pauses=keeps_pauses))
             self._origins[self._steps[key]] = checked, plan_or_declared(checked, name, constants).configuration
