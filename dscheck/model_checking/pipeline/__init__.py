@@ -12,7 +12,7 @@ through these steps:
     verdicts.expectations                  compares the outcomes with the expectation
     verdicts.check_results                 replays and explains the runs
     both_ways                              repeats all this with the opposite answer, if the lowering had to guess one
-    trial                                  if the search did not finish, repeats it under bounds
+    trial                                  if the search did not finish, repeats it under bounds that keep `known_bugs`
     verdicts.unfinished.advice             says what to do if the search did not finish
     verdicts.vacuity.reused_votes          after a pass, looks for a quorum that counts the votes of an earlier round
     verdicts.partner_checks                replays a counterexample with the constants of a check that should hold

@@ -168,9 +168,7 @@ def _check_or_advise(check: RunningCheck) -> CheckResult:
     exploration = None
     try:
         needs_all = not isinstance(check.plan.expectation, syntax.ExpectViolates)
-        system = with_fewer_initial_states(check.system, check.options.reduce, check.remaining_limits())
-        limit_initial_states(system, check.remaining_limits(), needs_all=needs_all)
-        exploration, result = _check_by_search(replace(check, system=system))
+        exploration, result = _check_if_listable(check, needs_all=needs_all)
         end = exploration.end
     except KeyboardInterrupt as interrupt:
         end = end_of(interrupt)
@@ -191,7 +189,7 @@ def _after_unfinished_search(
     causes = None
     is_safety_proved = exploration is not None and bool(exploration.proof)
     if is_trial_due(check.options, end) and not (result.interrupted or is_safety_proved):
-        trial = TrialRun(check, _check_by_search)
+        trial = TrialRun(check, partial(_check_if_listable, needs_all=True))
         try:
             with explaining():
                 trial.run()
@@ -206,6 +204,13 @@ def _after_unfinished_search(
         if trial.best is not None:
             result = replace(result, trial=trial.best.as_trial())
     return with_advice(result, check, end, lower_plan, causes)
+
+
+def _check_if_listable(check: RunningCheck, *, needs_all: bool) -> tuple[Exploration, CheckResult]:
+    """Explore the state space, or raise `LimitReached` if the initial states are too many for the limits."""
+    system = with_fewer_initial_states(check.system, check.options.reduce, check.remaining_limits())
+    limit_initial_states(system, check.remaining_limits(), needs_all=needs_all)
+    return _check_by_search(replace(check, system=system))
 
 
 def _check_by_search(check: RunningCheck) -> tuple[Exploration, CheckResult]:

@@ -7,6 +7,8 @@ same steps in the unchanged system. Any other violation is a *lead*.
 
 Bounds that let a search finish seldom admit large values, such as the 500 of `if amount >= 500`. So a few *probes* keep
 such values and bound nothing else. They need not finish, since they only look for a violation.
+
+The loosening starts from bounds that keep the `known_bugs`, if the check finishes under those.
 """
 
 import time
@@ -25,7 +27,9 @@ from dscheck.base.property_kinds import KINDS, Claim
 from dscheck.base.record import record
 from dscheck.base.wording import counted, listed
 from dscheck.model_checking.model.constraints import CONSTRAINT, constrained
+from dscheck.model_checking.model.plans import Plan
 from dscheck.model_checking.model.system import System
+from dscheck.model_checking.pipeline.known_bugs import KnownBugs
 from dscheck.model_checking.pipeline.lowering import lower_plan
 from dscheck.model_checking.pipeline.runs import CheckRuns
 from dscheck.model_checking.search.exploration import Exploration, PartialResults, Violation
@@ -34,7 +38,7 @@ from dscheck.model_checking.semantics.replay import Schedule, replay
 from dscheck.model_checking.verdicts.expectations import expected_property
 from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.model_checking.verdicts.unfinished.bounds import BoundedCheck, Bounds, bounded_check, combined
-from dscheck.model_checking.verdicts.unfinished.causes import Cause, Causes, causes_of
+from dscheck.model_checking.verdicts.unfinished.causes import Cause, Causes, causes_of, parts_at
 from dscheck.model_checking.verdicts.variant_runs import translated_runs
 from dscheck.results.verdict import CheckResult, Outcome, Statistics, Trial, TrialBound
 
@@ -70,7 +74,7 @@ def is_trial_due(options: CheckOptions, end: SearchEnd) -> bool:
 
 
 def trial_seconds(timeout: float | None) -> float:
-    """Return the CPU time that a trial may take."""
+    """Return the CPU time that a trial may take. It gets as much again for known bugs."""
     if timeout is None:
         return _MIN_SECONDS
     return min(max(_MIN_SECONDS, _SHARE_OF_TIMEOUT * timeout), _MAX_SHARE_OF_TIMEOUT * timeout)
@@ -83,6 +87,7 @@ class Attempt:
     Attributes:
         omitted: The properties of the check that it has not looked at.
         violation: Its counterexample as a run of the unchanged system, if that decides.
+        hidden_bugs: Phrases for the known bugs that its bounds hide.
     """
 
     bounds: Bounds
@@ -91,6 +96,7 @@ class Attempt:
     result: CheckResult
     omitted: tuple[str, ...]
     violation: Violation | None = None
+    hidden_bugs: tuple[str, ...] = ()
 
     @property
     def is_finished(self) -> bool:
@@ -123,7 +129,7 @@ class Attempt:
     def as_trial(self) -> Trial:
         """Describe it for the report."""
         result = self.result
-        left_out = list(self.bounds.left_out)
+        left_out = [*self.bounds.left_out, *self.hidden_bugs]
         if self.omitted:
             left_out.append(f"{listed(self.omitted, _MAX_LISTED)}, which the added check does not look at")
         left_out += [f"what does not happen under them: {text}" for text in self.idle_parts[:1]]
@@ -159,7 +165,8 @@ class TrialRun:
         seconds = trial_seconds(timeout)
         self._check = check
         self._search = search
-        self._cpu = Deadline(seconds, counts_cpu_time=True)
+        self._bugs = KnownBugs(check, self._outcome_of_bug, seconds)
+        self._cpu = Deadline(seconds + self._bugs.seconds, counts_cpu_time=True)
         self._reserve = _RESERVE * seconds
         self._wall = Deadline(_MAX_REAL_SECONDS if timeout is None else _MAX_SHARE_OF_TIMEOUT * timeout)
         self._searches = 0
@@ -186,8 +193,32 @@ class TrialRun:
             if further and not valid and (valid := self._start((*main, *further), share)):
                 self.causes = Causes((*main, *further))
             self._probe(choices)
-            self._loosen(valid)
+            self._loosen(valid, self._keep_known_bugs(valid))
         self._prefer_probe()
+        if self.best is not None and not self.best.is_violated:
+            self.best = replace(self.best, hidden_bugs=tuple(self._bugs.left_out(self.best.bounds, self.best.omitted)))
+
+    def _keep_known_bugs(self, causes: Sequence[Cause]) -> list[int]:
+        """Return the tightest levels that keep the known bugs, as far as the check finishes under them."""
+        levels = [0] * len(causes)
+        for bug in self._bugs.plans:
+            if not causes or self.best is None or self.best.violation is not None:
+                break
+            if looser := self._bugs.levels_keeping(bug, causes, levels):
+                with suppress(SpecError):
+                    if self._fits(causes, looser, _SHARE_OF_A_SEARCH):
+                        levels = looser
+        return levels
+
+    def _outcome_of_bug(self, plan: Plan, bounds: Bounds, seconds: float) -> Outcome:
+        """See `BugSearch`."""
+        cpu = Deadline(seconds, counts_cpu_time=True)
+        with suppress(SpecError, LimitReached):
+            if self._wall.left:
+                _, _, result = self._search_under(plan, bounds, cpu)
+                expected = expected_property(plan.expectation)
+                return next((prop.outcome for prop in result.properties if prop.name == expected), Outcome.UNKNOWN)
+        return Outcome.UNKNOWN
 
     def _probe(self, choices: Sequence[Cause]) -> None:
         """Look for a violation with the telling values of each choice, and keep the last probe that finishes."""
@@ -227,9 +258,8 @@ class TrialRun:
             return True
         return False
 
-    def _loosen(self, causes: Sequence[Cause]) -> None:
-        """Loosen the bounds while searches finish. A *level* indexes a cause's series, or is past it for no bound."""
-        levels = [0] * len(causes)
+    def _loosen(self, causes: Sequence[Cause], levels: list[int]) -> None:
+        """Loosen the bounds of these levels while searches finish."""
         everything = tuple(range(len(causes)))
         turns = deque([everything])  # Each has the causes whose bounds are loosened together.
         growth: dict[tuple[int, ...], float] = {}  # The factor by which its last turn has multiplied the states.
@@ -258,7 +288,7 @@ class TrialRun:
 
     def _fits(self, causes: Sequence[Cause], levels: Sequence[int], share: float) -> bool:
         """Search under the bounds of these levels, update `best`, and return whether they may be loosened."""
-        parts = [cause.series[level] for cause, level in zip(causes, levels, strict=True) if level < len(cause.series)]
+        parts = parts_at(causes, levels)
         if not parts:  # That is the search which has not finished.
             return False
         bounds = combined(parts)
@@ -305,19 +335,23 @@ class TrialRun:
         check = self._check
         cpu = Deadline(share * self._seconds_left(), counts_cpu_time=True)
         try:
-            with self._limited_to(cpu.left + self._reserve / 2):  # Most searches stop by themselves before that.
-                bounded = bounded_check(check.checked, check.plan, bounds, lower_plan)
-                exploration, result = self._search(self._running(bounded, cpu))
+            bounded, exploration, result = self._search_under(check.plan, bounds, cpu)
         except LimitReached:
             return None
-        if result.interrupted:
-            raise KeyboardInterrupt
         attempt = Attempt(bounds, bounded.lines, exploration, result, bounded.omitted)
         if not attempt.has_unsafe_run or bounds.has_fewer_processes:
             return attempt
         with suppress(LimitReached), self._limited_to(self._cpu.left):
             attempt = replace(attempt, violation=replayed(check, bounded.system, exploration.violations))
         return attempt
+
+    def _search_under(self, plan: Plan, bounds: Bounds, cpu: Deadline) -> tuple[BoundedCheck, Exploration, CheckResult]:
+        with self._limited_to(cpu.left + self._reserve / 2):  # Most searches stop by themselves before that.
+            bounded = bounded_check(self._check.checked, plan, bounds, lower_plan)
+            exploration, result = self._search(self._running(bounded, cpu))
+        if result.interrupted:
+            raise KeyboardInterrupt
+        return bounded, exploration, result
 
     def _running(self, bounded: BoundedCheck, cpu: Deadline) -> RunningCheck:
         check = self._check
@@ -336,7 +370,7 @@ class TrialRun:
         return replace(running, watch=lambda: None if cpu.left else SearchEnd.TIMEOUT)
 
     def _seconds_left(self) -> float:
-        return min(self._cpu.left, self._wall.left) - self._reserve
+        return min(self._cpu.left - self._bugs.seconds, self._wall.left) - self._reserve
 
     def _most_states(self, share: float) -> float:
         return min(self._check.limits.max_states or inf, _STATES_PER_SECOND * share * self._seconds_left())

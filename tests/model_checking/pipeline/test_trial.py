@@ -11,6 +11,7 @@ from dscheck.base.options import CheckOptions, Limits, SearchMode
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.pipeline import check as pipeline_check
 from dscheck.model_checking.pipeline import check_text, trial
+from dscheck.model_checking.semantics.step import initial_sample
 from dscheck.report.serialization.reports import report_as_json, report_from_json
 from tests.support.fixtures.running_checks import running_check
 from tests.support.oracles.agreement import system_of
@@ -272,8 +273,9 @@ def test_the_time_of_a_trial(timeout, seconds):
 
 @pytest.mark.second_tier
 def test_a_violation_decides_a_check_that_was_stopped_before_its_search(monkeypatch):
-    def stop(*_arguments, **_keywords):
-        raise OutOfMemory
+    def stop(system, *_arguments, **_keywords):
+        if "_bounded" not in system.source.text:
+            raise OutOfMemory
 
     monkeypatch.setattr("dscheck.model_checking.pipeline.check.limit_initial_states", stop)
     report = check_text(shop(**BUG), CheckOptions())
@@ -314,3 +316,54 @@ def test_an_assertion_fails_with_the_run_of_a_trial(tmp_path):
     with pytest.raises(AssertionError, match="violated in 3 steps"):
         dscheck.assert_holds(spec, "limit", max_states=150)
     dscheck.assert_violates(spec, "limit", max_states=150)
+
+
+# The bug needs `DEPTH` terms. Further nodes add nothing to it, but fit the limit as well as further terms do.
+TERMS = """protocol Terms
+const REPAIRED = true
+const DEPTH = {depth}
+const N = 6
+shared var term: 0..40 = 0
+process Node[N] ordered:
+    var seen: 0..40 = 0
+    action campaign when term < 40:
+        term += 1
+        seen = term
+invariant safe: REPAIRED or term != DEPTH
+invariant other: true
+final: true
+check repaired: {settings} expect holds
+check bug: REPAIRED = false expect violates safe in 99 steps
+"""
+
+
+def trial_of_terms(depth, settings=""):
+    text = TERMS.format(depth=depth, settings=settings)
+    (check,) = stopped(text, 150, checks=("repaired",)).checks
+    bounds = check.trial.bounds
+    broken = (*bounds[:-1], replace(bounds[-1], text=bounds[-1].text.replace(": ", ": REPAIRED = false, ", 1)))
+    return check.trial, pasted(text, broken).outcome == "violated"
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("depth", "is_kept"), [(1, True), (6, True), (39, False)])
+def test_the_bounds_keep_a_known_bug_or_the_report_names_it(depth, is_kept):
+    found, has_bug = trial_of_terms(depth)
+    assert has_bug == is_kept
+    assert any("`bug`" in phrase for phrase in found.left_out) != is_kept
+
+
+@pytest.mark.second_tier
+def test_the_known_bug_of_an_unselected_property_is_not_named():
+    found, _ = trial_of_terms(39, "only = other")
+    assert not any("`bug`" in phrase for phrase in found.left_out)
+
+
+@pytest.mark.second_tier
+def test_the_trial_lists_no_more_initial_states_than_the_limit_is_worth(monkeypatch):
+    searched = []
+    search = pipeline_check._check_by_search
+    monkeypatch.setattr(pipeline_check, "_check_by_search", lambda check: searched.append(check) or search(check))
+    stopped("protocol P\nprocess Shelf[8] ordered:\n    var a: 0..5 in 0..5\n    var b: 0..2 in 0..2\nfinal: true\n")
+    assert searched
+    assert all(initial_sample(check.system, 30_000).is_complete for check in searched)

@@ -87,6 +87,11 @@ class Causes:
     further: tuple[Cause, ...] = ()
 
 
+def parts_at(causes: Sequence[Cause], levels: Sequence[int]) -> list[Bounds]:
+    """Return the bounds on these causes. A *level* indexes a cause's series, or is past it for no bound."""
+    return [cause.series[level] for cause, level in zip(causes, levels, strict=True) if level < len(cause.series)]
+
+
 def causes_of(checked: CheckedSpec, plan: Plan, system: System, lower: Lower) -> Causes:
     """Diagnose a check. `lower` is the function that made its system."""
     written = [*_many_processes(checked, plan, system, lower), *_wide_choices(system)]
