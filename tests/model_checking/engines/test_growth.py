@@ -105,6 +105,28 @@ def test_an_interrupted_infinite_search_explains_the_growth():
     assert "grows without bound" in check.notes[0]
 
 
+KEPT_NOTE = {"message Ask": "message Ask, Note kept", "    on Ask:": "    on Note:\n        pass\n    on Ask:"}
+KEPT_NOTE["    on start:"] = "    on start:\n        send Note to Server"
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("edits", "refused"),
+    [
+        (KEPT_NOTE, "capacity"),
+        ({"final: true": "network: cut up to 1 drop\neventually e: false"}, "duplicate"),
+    ],
+    ids=["kept", "cut that drops"],
+)
+def test_no_remedy_is_one_that_the_compiler_refuses(edits, refused):
+    text = TIMER
+    for before, after in edits.items():
+        text = text.replace(before, after)
+    checked = read_spec(SourceFile("spec.dsc", text))
+    (plan,) = plans_of(checked, {})
+    assert refused not in growth_of(lower(checked, plan.configuration), is_quick=True).remedy
+
+
 def test_a_clock_that_grows_is_named():
     check = unknown(CLOCK, max_states=300)
     assert check.notes == ("the clock of A grows without bound: `work` can repeat forever",)

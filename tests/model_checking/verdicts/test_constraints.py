@@ -123,5 +123,4 @@ process P[4] ordered:
     cause, *_ = report("expect holds", spec, max_states=20_000).checks[0].notes
     assert "`v` has 21 values" in cause
     breakdown = breakdown_of(system_of(spec), 10, 2)
-    assert breakdown.shares.index("`P.wide`") < breakdown.shares.index("`P.flag`")
-    assert "narrow the type of `P.wide`" in breakdown.remedy
+    assert breakdown.index("`P.wide`") < breakdown.index("`P.flag`")

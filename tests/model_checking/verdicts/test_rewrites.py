@@ -1,16 +1,25 @@
 """Each suggested rewrite makes a check smaller and keeps its bug, and none is suggested where it does not fit."""
 
+from contextlib import suppress
+from dataclasses import replace
+
 import pytest
 
-from dscheck.base.options import CheckOptions, Limits, NativeOptions
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model_checking.model.lower import lower
 from dscheck.model_checking.model.plans import plans_of
 from dscheck.model_checking.pipeline import check_text
+from dscheck.model_checking.pipeline.lowering import lower_plan
 from dscheck.model_checking.verdicts.unfinished import advice as advice_module
+from dscheck.model_checking.verdicts.unfinished.bounds import Bounds, bounded_check
+from dscheck.model_checking.verdicts.unfinished.causes import Causes
 from dscheck.model_checking.verdicts.unfinished.obstacles import obstacle_notes
 from dscheck.model_checking.verdicts.unfinished.rewrites import rewrites_of
+from dscheck.model_checking.verdicts.unfinished.savings import Savings
+from tests.support.fixtures.running_checks import running_check
 
 ELECTION = """protocol Election
 const BUG = false
@@ -67,6 +76,32 @@ process Node[4] ordered:
 invariant safe: forall p, q in Node: p < q implies not (p.has and q.has)
 final: true
 """
+RETRY = """protocol Enrol
+message Claim, Granted
+process Registry:
+    var holder: Agent? = none
+    on Claim from a:
+        if holder == none or holder == a:
+            holder = a
+            send Granted to a
+process Agent[3]:
+    var grants: 0..2 = 0
+    timer again
+    on start:
+        start again
+    on timeout again:
+        send Claim to Registry
+        start again
+    on Granted:
+        grants = min(2, grants + 1)
+        stop again
+network:
+    order fifo
+    capacity 6 drop
+invariant alone: count(a in Agent if a.grants > 0) <= 1
+final: true
+"""
+CAPACITY_IN_CHECK = {"    capacity 6 drop\n": "", "final: true": "check c: network.capacity = 6 drop expect holds"}
 UNORDERED = {"process": "one starter in Node\nprocess", " ordered": "", "Node.first": "starter", "p < q": "p != q"}
 
 
@@ -84,8 +119,12 @@ def notes_on(text):
     checked = read_spec(SourceFile("spec.dsc", text))
     (plan,) = plans_of(checked, {})
     system = lower(checked, plan.configuration)
-    rewrites = (rewrite.note for rewrite in rewrites_of(checked, plan, system, 10))
-    return [*rewrites, *obstacle_notes(checked, system, ())]
+    notes = []
+    for rewrite in rewrites_of(checked, plan, system):
+        with suppress(SpecError):
+            bounded_check(checked, plan, rewrite.change, lower_plan)
+            notes.append(rewrite.note)
+    return [*notes, *obstacle_notes(checked, system, ())]
 
 
 def result_of(text, bug):
@@ -142,6 +181,12 @@ SPELLINGS = {
     "delay": (GUARDED, declaring("network: delay 1..2"), "`kept`", False),
     "capacity": (GUARDED, declaring("network: capacity 2"), "`kept`", False),
     "fifo": (GUARDED, declaring("network: order fifo"), "`kept`", False),
+    "kept in fifo": (GUARDED, KEPT | declaring("network: order fifo"), "remove `kept`", True),
+    "retry": (RETRY, {}, "Remove `capacity`, and add `kept` to the declaration of `Claim` and `Granted`", True),
+    "retry, only a capacity": (RETRY, {"    order fifo\n": ""}, "Remove `capacity`", True),
+    "retry, capacity of the check": (RETRY, CAPACITY_IN_CHECK, "Remove `capacity`", True),
+    "retry with resets": (RETRY, {"order fifo": "cut up to 1 drop"}, "`kept`", False),
+    "no retry": (RETRY, {"Registry\n        start again": "Registry"}, "`again`", False),
     "all persistent": (GUARDED, declaring("network: duplicate"), "`kept`", False),
     "bound on deliveries": (GUARDED, declaring("bound few: delivered(Vote) <= 6"), "`kept`", False),
     "forall": (JOBS, {"safe:": "safe: forall w in Worker:"}, "~>", True),
@@ -157,28 +202,61 @@ def test_a_rewrite_is_suggested_only_where_it_fits(text, edits, advice, is_given
     assert any(advice in note for note in notes_on(edited(text, edits))) == is_given
 
 
-@pytest.mark.second_tier
-@pytest.mark.parametrize(("member", "is_given"), [("Voter", True), ("0..5", False)])
-def test_a_costly_set_of_ids_points_to_the_manual(member, is_given):
-    text = f"""protocol Tally
-process Voter[6]:
-    var heard: set[{member}] = {{}}
-    action hear(q in {member}):
-        heard += {{q}}
+def savings_of(text):
+    check = running_check(text)
+    return Savings(replace(check, options=CheckOptions()), Causes(), lower_plan, 60)
+
+
+@pytest.mark.parametrize(
+    ("settings", "helps"),
+    [
+        ({"TOP": "2"}, True),
+        ({"TOP": "8"}, False),
+        ({"TOP": "2", "BUG": "true"}, False),
+        ({"TOP": "true"}, False),
+    ],
+    ids=["smaller", "hardly smaller", "new violation", "invalid"],
+)
+def test_a_change_helps_only_if_it_is_valid_and_saves_much(settings, helps):
+    text = """protocol Counter
+const TOP = 9
+const BUG = false
+process P:
+    var n: 0..9 = 0
+    action count when n < TOP:
+        n += 1
+invariant safe: not BUG or P.n < 2
+final: true
 """
-    (check,) = check_text(text, CheckOptions(limits=Limits(max_states=1000), reduce="none")).checks
-    assert any("#rewrite-what-is-costly" in note for note in check.notes) == is_given
+    assert bool(savings_of(text).of(Bounds(settings=settings))) == helps
 
 
 @pytest.mark.second_tier
-def test_rewrites_come_first_among_three_pieces_of_advice():
-    text = edited(ELECTION, {"Voter[3]": "Voter[5] ordered"})
-    (check,) = check_text(text, CheckOptions(limits=Limits(max_states=1000), reduce="none")).checks
-    shares, first, second, third = check.notes
-    assert "->" not in shares
-    assert first.startswith("line 11:")
-    assert second.startswith("line 4:")
-    assert "--search guided" in third
+@pytest.mark.parametrize(
+    ("text", "advice"),
+    [
+        (RETRY, ["add `kept`", "`after silence`"]),
+        (edited(RETRY, {"a.grants > 0) <= 1": "a.grants > 0) <= 1\nbound few: delivered(Granted) <= 99"}), ["silence"]),
+        (edited(ELECTION, {"Voter[3]": "Voter[4]"}), ["`when t == term", "add `kept`"]),
+        (edited(GUARDED, KEPT | declaring("network: order fifo") | {"Voter[3]": "Voter[4]"}), ["remove `kept`"]),
+    ],
+    ids=["retry", "kept is refused", "votes", "kept in fifo"],
+)
+def test_the_report_has_the_rewrites_that_a_trial_confirms(text, advice, monkeypatch):
+    monkeypatch.setattr(advice_module, "_SECONDS", 30)
+    options = CheckOptions(limits=Limits(max_states=1000), search=SearchMode("bfs"))
+    (check,) = check_text(text, options).checks
+    measured = [note for note in check.notes if "In a trial" in note and note.startswith("line")]
+    assert len(measured) == len(advice)
+    assert all(part in note for part, note in zip(advice, measured, strict=True))
+
+
+@pytest.mark.second_tier
+def test_without_a_saving_the_largest_variables_are_named(monkeypatch):
+    monkeypatch.setattr(Savings, "of", lambda *_: None)
+    (check,) = check_text(RETRY, CheckOptions(limits=Limits(max_states=1000), reduce="none")).checks
+    assert not any("kept" in note or "network.capacity" in note for note in check.notes)
+    assert any("shares" in note and "the channel from Agent to Registry" in note for note in check.notes)
 
 
 @pytest.mark.second_tier

@@ -11,10 +11,13 @@ from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model_checking.model.analysis.bursts import largest_burst
 from dscheck.model_checking.pipeline import check_text
+from dscheck.model_checking.pipeline.lowering import lower_plan
 from dscheck.model_checking.verdicts.unfinished import initial_states
 from dscheck.model_checking.verdicts.unfinished.advice import next_step
 from dscheck.model_checking.verdicts.unfinished.obstacles import obstacle_notes
+from dscheck.model_checking.verdicts.unfinished.proof_advice import proof_notes
 from dscheck.report.text.as_text import TextOptions, report_as_text
+from tests.support.fixtures.running_checks import running_check
 from tests.support.oracles.agreement import system_of
 
 SPEC = """protocol Counting
@@ -44,8 +47,8 @@ def stopped_early(text, reduce="auto", max_states=1000):
 @pytest.mark.parametrize(
     ("parts", "prevented", "suggested"),
     [
-        ({}, set(), {"N = every"}),
-        ({"modifier": " ordered"}, {("3", "symmetry")}, {"N = every"}),
+        ({}, set(), set()),
+        ({"modifier": " ordered"}, {("3", "symmetry")}, set()),
         (LAMPORT | {"claim": "always reachable back: true"}, {("11", "ranks"), ("11", "symmetry")}, set()),
         (MONOTONIC | {"claim": "bound few: fired(count_up) <= 36"}, {("4", "symmetry"), ("11", "inclusion")}, set()),
         (TIMED, set(), {"timed = false"}),
@@ -57,6 +60,13 @@ def test_an_unknown_result_names_the_obstacle_and_the_alternative(parts, prevent
     assert check.outcome == "unknown"
     assert set(re.findall(r"line (\d+) prevents the reductions? `(\w+)`", notes)) == prevented
     assert set(re.findall("N = every|timed = false", notes)) == suggested
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("claim", "is_proved"), [("", True), ("invariant low: forall p in P: p.n < 2", False)])
+def test_a_proof_for_every_size_is_advised_only_if_it_succeeds(claim, is_proved):
+    check = running_check(SPEC.format(**PLAIN | {"claim": claim}))
+    assert any("N = every" in note for note in proof_notes(check, lower_plan, 60)) == is_proved
 
 
 @pytest.mark.second_tier

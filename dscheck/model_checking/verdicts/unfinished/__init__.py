@@ -7,7 +7,9 @@ fixed_sizes         the smaller instances that are wrong from the start
 counters            the numbers that keep growing, and the constraints on them
 bounds              the spec with such bounds pasted in, which `pipeline.trial` checks
 rewrites            cheaper spellings, which may change the meaning
-obstacles           what prevents a reduction, and which other kind of check may finish
+savings             the short searches that show whether such a change helps
+obstacles           what prevents a reduction
+proof_advice        whether a proof for every size decides the invariants
 smaller_instance    the command that checks fewer processes
 thresholds          the numbers that are compared with a count of processes
 initial_states      fewer initial states by symmetry, the limit on them, and the choices that multiply them

@@ -1,6 +1,6 @@
 """Selects the advice for an unfinished search: its causes, two ways to finish it, and how to look for a bug instead."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
 
@@ -8,17 +8,17 @@ from dscheck.base.explanation_errors import explaining
 from dscheck.base.limits import SearchEnd, end_of, for_at_most, memory_limit
 from dscheck.base.options import CheckOptions
 from dscheck.base.wording import listed
-from dscheck.language.checked import CheckedSpec
 from dscheck.model_checking.engines.growth import growth_of
-from dscheck.model_checking.explanations.breakdown import Breakdown, breakdown_of
-from dscheck.model_checking.model.plans import Plan
+from dscheck.model_checking.explanations.breakdown import breakdown_of
 from dscheck.model_checking.model.system import System
 from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.model_checking.verdicts.unfinished.bounds import Lower, combined
 from dscheck.model_checking.verdicts.unfinished.causes import Cause, Causes, causes_of
 from dscheck.model_checking.verdicts.unfinished.initial_states import initial_choices_note
-from dscheck.model_checking.verdicts.unfinished.obstacles import obstacle_notes, other_check_notes
-from dscheck.model_checking.verdicts.unfinished.rewrites import rewrites_of
+from dscheck.model_checking.verdicts.unfinished.obstacles import obstacle_notes
+from dscheck.model_checking.verdicts.unfinished.proof_advice import proof_notes
+from dscheck.model_checking.verdicts.unfinished.rewrites import Rewrite, rewrites_of
+from dscheck.model_checking.verdicts.unfinished.savings import Savings
 from dscheck.model_checking.verdicts.unfinished.smaller_instance import smaller_instance
 from dscheck.results.verdict import CheckResult
 
@@ -30,6 +30,7 @@ _MIN_STATES = 1_000  # A lower limit says nothing about the size of the state sp
 _SECONDS = 2.0
 _SECONDS_AFTER_INTERRUPT = 0.15
 _SHARE_OF_TIMEOUT = 0.25
+_MIN_PROOF_SECONDS = 0.5  # An attempt at a proof takes no longer than the search did, and none succeeds sooner.
 
 
 def with_advice(
@@ -59,21 +60,26 @@ def _advice(
     # Nothing else may list the initial states if they are the cause, and guided search would not get past them.
     if statistics.depth == 0 and (choices := initial_choices_note(checked, system, options.limits, seconds)):
         return ([choices, smaller.note], smaller.step) if smaller else ([choices], "")
-    if system.constraint is None and (growth := growth_of(system, seconds=seconds)):
-        return [growth.text], growth.remedy
+    growth = growth_of(system, seconds=seconds) if system.constraint is None else None
     if statistics.states < _MIN_STATES and end not in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
-        return [], ""
+        return ([growth.text], growth.remedy) if growth else ([], "")
     if causes is None:
         causes = Causes()
         with for_at_most(seconds):
             causes = causes_of(checked, plan, system, lower)
     named = [cause for cause in causes.main if cause.text and not (cause.is_size and smaller)]
-    notes = [_causes_note(system, named, with_bounds=result.trial is None)] if named else []
-    breakdown = None
-    if all(cause.is_size for cause in named) and (breakdown := breakdown_of(system, statistics.depth, seconds)):
-        notes.append(breakdown.shares)
-    remedies = _remedies(checked, plan, system, breakdown, seconds, has_trial=result.trial is not None)
-    notes += islice(remedies, _MAX_REMEDIES)
+    candidates = list(rewrites_of(checked, plan, system))
+    if growth is None and result.trial is None:
+        candidates += _bounds_on(system, named)
+    rewrites = list(islice(_helpful(candidates, Savings(check, causes, lower, 2 * seconds)), _MAX_REMEDIES))
+    if growth:
+        return [growth.text, *(rewrite.note for rewrite in rewrites)], growth.remedy
+    notes = []
+    if named:
+        notes.append(f"the state space is large because {listed((cause.text for cause in named), _MAX_CAUSES)}")
+    if not rewrites and (shares := breakdown_of(system, statistics.depth, seconds)):
+        notes.append(shares)
+    notes += islice(_remedies(check, rewrites, lower, min(seconds, statistics.seconds)), _MAX_REMEDIES)
     search = "another `--seed`" if options.search.kind == "guided" else "`--search guided`"
     for_bugs = f"if you suspect a bug, try {search}"
     if smaller is None:
@@ -85,9 +91,8 @@ def _advice(
     return [*notes, f"{for_bugs}; {smaller.note}"], smaller.step
 
 
-def _causes_note(system: System, causes: Sequence[Cause], *, with_bounds: bool) -> str:
-    """Name the causes, and if no trial has found bounds that fit, some that might."""
-    note = f"the state space is large because {listed((cause.text for cause in causes), _MAX_CAUSES)}"
+def _bounds_on(system: System, causes: Sequence[Cause]) -> Iterator[Rewrite]:
+    """Yield bounds that might fit, for a check whose trial has found none."""
     source = system.source
     bounds = combined([cause.moderate for cause in causes if not cause.is_size])
     changes = [
@@ -95,7 +100,15 @@ def _causes_note(system: System, causes: Sequence[Cause], *, with_bounds: bool) 
     ]
     if clauses := bounds.clauses:
         changes.append(f"`{', '.join(clauses)}` in the check")
-    return f"{note}. To bound it, try {' and '.join(changes)}" if with_bounds and changes else note
+    if changes:
+        yield Rewrite((), f"to bound it, try {' and '.join(changes)}", bounds)
+
+
+def _helpful(candidates: Iterable[Rewrite], savings: Savings) -> Iterator[Rewrite]:
+    """Yield the rewrites that are shown to help, each with its measurement."""
+    for rewrite in candidates:
+        if saving := savings.of(rewrite.change):
+            yield replace(rewrite, text=f"{rewrite.text}. {saving.text}")
 
 
 def _seconds_per_analysis(options: CheckOptions, end: SearchEnd) -> float:
@@ -107,22 +120,12 @@ def _seconds_per_analysis(options: CheckOptions, end: SearchEnd) -> float:
     return min(_SECONDS, max(_SECONDS_AFTER_INTERRUPT, _SHARE_OF_TIMEOUT * options.limits.timeout))
 
 
-def _remedies(
-    checked: CheckedSpec, plan: Plan, system: System, breakdown: Breakdown | None, seconds: float, *, has_trial: bool
-) -> Iterator[str]:
+def _remedies(check: RunningCheck, rewrites: Sequence[Rewrite], lower: Lower, proof_seconds: float) -> Iterator[str]:
     """Yield the ways to finish the search, the most specific first."""
-    rewrites = list(rewrites_of(checked, plan, system, seconds))
     yield from (rewrite.note for rewrite in rewrites)
-    if breakdown and breakdown.set_of_ids:
-        yield (
-            f"{breakdown.set_of_ids} costs a state for each subset of its IDs. If it only counts votes, "
-            "`dscheck docs engines#rewrite-what-is-costly` shows a rewrite, and which bugs that can hide"
-        )
-    yield from obstacle_notes(checked, system, {line for rewrite in rewrites for line in rewrite.lines})
-    yield from other_check_notes(checked, plan, system, seconds)
-    # It may undo a rewrite: a `capacity` excludes both `kept` and the removal of old votes.
-    if breakdown and not (rewrites or has_trial):
-        yield breakdown.remedy
+    yield from obstacle_notes(check.checked, check.system, {line for rewrite in rewrites for line in rewrite.lines})
+    if proof_seconds >= _MIN_PROOF_SECONDS:
+        yield from proof_notes(check, lower, proof_seconds)
 
 
 def next_step(options: CheckOptions, end: SearchEnd) -> str:

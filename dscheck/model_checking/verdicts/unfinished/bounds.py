@@ -31,7 +31,7 @@ class Bounds:
 
     Attributes:
         edits: New texts for parts of the spec, each within one line.
-        settings: Settings that the check gains, or that replace its own.
+        settings: Settings that the check gains, or that replace its own. An empty text removes one.
         constraints: Formulas that the check gains.
         left_out: What the changes exclude, as noun phrases.
         has_fewer_processes: Whether the result is another system, and not a part of the original one.
@@ -54,7 +54,7 @@ class Bounds:
     @property
     def clauses(self) -> list[str]:
         """The settings and constraints as a check declares them."""
-        settings = (f"{key} = {value}" for key, value in self.settings.items())
+        settings = (f"{key} = {value}" for key, value in self.settings.items() if value)
         return [*settings, *(f"constraint {formula}" for formula in self.constraints)]
 
 

@@ -1,13 +1,10 @@
-"""Says what prevents a reduction, and which other kind of check may finish."""
+"""Says what prevents a reduction."""
 
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterator
-from contextlib import suppress
 from dataclasses import replace
 
-from dscheck.base.diagnostics import Refused, SpecError
-from dscheck.base.limits import for_at_most
-from dscheck.language import syntax
+from dscheck.base.diagnostics import Refused
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.order_of_ids import why_ordered
 from dscheck.model_checking.engines.errors import Prevented
@@ -20,9 +17,6 @@ from dscheck.model_checking.engines.reductions.lamport_ranks import ranked_syste
 from dscheck.model_checking.engines.reductions.progress_proofs import new_attempt
 from dscheck.model_checking.engines.reductions.symmetry import is_only_for_proofs, symmetric_sets, with_strict_failures
 from dscheck.model_checking.engines.reductions.timed_rules import refuse_timed_observers
-from dscheck.model_checking.model.lower import lower
-from dscheck.model_checking.model.lowering.context import Lowering
-from dscheck.model_checking.model.plans import Plan
 from dscheck.model_checking.model.system import System
 
 
@@ -36,17 +30,6 @@ def obstacle_notes(checked: CheckedSpec, system: System, explained: Container[in
             continue
         place = "the spec" if line is None else f"line {line}"
         yield f"{place} prevents the reduction{'s' * (len(names) > 1)} {' and '.join(names)}: {reason}"
-
-
-def other_check_notes(checked: CheckedSpec, plan: Plan, system: System, seconds: float) -> Iterator[str]:
-    """Yield a note for each cheaper way to check the properties. Trying one out takes at most `seconds` of CPU time."""
-    if not isinstance(plan.expectation, syntax.ExpectHolds):
-        return
-    durations = plan.configuration.durations
-    if durations.restricts_runs and not durations.offsets and all(one.kind != "within" for one in system.properties):
-        yield "if the properties do not rely on durations, `timed = false` checks them with more reductions"
-    if size := _open_size(checked, plan, system, seconds):
-        yield f"a check with `{size} = every` tries to prove the invariants for all sizes, without this search"
 
 
 def _notes_on_order(checked: CheckedSpec, system: System, process: str) -> Iterator[str]:
@@ -106,26 +89,3 @@ def _require_symmetry(system: System, _name: str) -> None:
 def _require_ranks(system: System, name: str) -> None:
     require_preserved(system, name)
     ranked_system(system)
-
-
-def _open_size(checked: CheckedSpec, plan: Plan, system: System, seconds: float) -> str | None:
-    """Return the constant that sizes the largest process set, if a parameterized proof supports the check."""
-    settings = plan.configuration
-    if system.timing is not None or settings.pause or settings.constraints or plan.prefix or not checked.processes:
-        return None
-    size = max(checked.processes.values(), key=lambda info: system.processes[info.name]).declaration.size
-    selected = Lowering(checked, settings).selected_properties
-    invariants = frozenset(name for name, item in selected.items() if syntax.described(item).is_proved)
-    if not isinstance(size, syntax.Name) or not invariants or system.assumed:
-        return None
-    from dscheck.model_checking.engines.parameterized.logic import Untranslatable
-    from dscheck.model_checking.engines.parameterized.translation import translations
-
-    settings = replace(settings, only=invariants, deadlock=False)
-    overrides = [override for override in plan.overrides if override.name != size.name]
-    lowering = Lowering(checked, settings)
-    least = {size.name: lowering.constant(size)}
-    with suppress(Untranslatable, SpecError, RecursionError), for_at_most(seconds):
-        if any(translations(lowering, lower(checked, settings), overrides, least)):
-            return size.name
-    return None
