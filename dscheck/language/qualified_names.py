@@ -6,6 +6,7 @@ Given the owner `p`, the condition `n < len(others) and ready()` becomes `p.n < 
 from dataclasses import replace
 from typing import TypeVar
 
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import substituted
 
@@ -19,19 +20,22 @@ def qualified(code: _Node, process: syntax.Process, owner: str) -> _Node:
     if any(isinstance(member, syntax.Clock) and member.kind in ("physical", "monotonic") for member in process.members):
         variables.add("now")
 
+    def implied_owner(node: syntax.Node) -> syntax.Name:
+        # Its span is empty, since an explanation would otherwise quote the text of `node` as the name of a process.
+        return syntax.Name(owner, span=Span(node.span.start, node.span.start))
+
     def member(name: str, node: syntax.Node) -> syntax.Attribute:
-        base = syntax.Name(owner, span=node.span)
-        return syntax.Attribute(base, syntax.Identifier(name, span=node.span), span=node.span)
+        return syntax.Attribute(implied_owner(node), syntax.Identifier(name, span=node.span), span=node.span)
 
     def convert(node: object) -> object | None:
         match node:
             case syntax.Name("self"):
                 return replace(node, name=owner)
             case syntax.Name("others"):
-                own = syntax.SetOf((replace(node, name=owner),), span=node.span)
+                own = syntax.SetOf((implied_owner(node),), span=node.span)
                 everyone: syntax.Expression = replace(node, name=process.name.name)
                 if process.size is None:
-                    everyone = replace(own, items=(replace(node, name=owner),))
+                    everyone = replace(own, items=(implied_owner(node),))
                 return syntax.Binary("-", everyone, own, span=node.span)
             case syntax.Name(name) if name in variables:
                 return member(name, node)

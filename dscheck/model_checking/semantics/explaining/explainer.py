@@ -163,16 +163,26 @@ class Explainer:
         return replace(line, variables=names_of_variables_read(collections))
 
     def _decided_by_all_elements(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Node]:
-        """Explain a false `exists` or a true `forall`: by the parameters in it, and by its elements if they are few."""
-        names = (part for part in parts_of(formula) if isinstance(part, Literal | Bound))
-        parameters = dict.fromkeys(line for name in names for line in self._parameter(name, scope))
+        """Explain a false `exists` or a true `forall`: by the names in it, and by its elements if they are few."""
+        names = dict.fromkeys(self._outer_names(formula, scope))
         listed = [
             choice_line([choice], self.reasons(formula.body, choice.body_scope), is_true=False)
             for choice in non_witnesses(formula, scope, only_closest=self.shows_only_closest)
         ]
         variables = () if listed else names_of_variables_read([(formula, scope)])
-        for line in headed_by(formula, scope, [*parameters, *listed]):
+        for line in headed_by(formula, scope, [*names, *listed]):
             yield replace(line, variables=variables)
+
+    def _outer_names(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Node]:
+        """Explain the names that a quantifier takes from its function: parameters, and the process's own variables."""
+        for part in parts_of(formula):
+            match part:
+                case Literal() | Bound():
+                    yield from self._parameter(part, scope)
+                case Read(_, (owner,)) if _is_implied(owner) and free_names(owner) <= scope.bindings.keys():
+                    yield from variable_lines(part, scope)
+                case _:
+                    pass
 
     def _definition(self, call: Invoke, scope: EvaluationScope) -> Iterator[Node]:
         """Explain a call that was not inlined, by the body of its definition."""
@@ -328,10 +338,15 @@ class Explainer:
         argument = self.arguments[use.name]()
         line = quoted_line(source_text(use, scope) or use.name, scope.bindings[use.name], use.domain, scope)
         is_alias = len(argument) == 1 and argument[0].value == line.value and not argument[0].because
-        if is_alias or is_generated(use.name):
+        if is_alias or is_generated(use.name) or _is_implied(use):
             yield from argument
         else:
             yield with_children(line, argument)
+
+
+def _is_implied(expression: Expression) -> bool:
+    """Return whether an expression is the process that `log` or `others` refers to in a call such as `p.has(v)`."""
+    return expression.span is not None and expression.span.start == expression.span.end
 
 
 def _timer_names(scope: EvaluationScope) -> set[str]:

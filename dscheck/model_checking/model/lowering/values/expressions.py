@@ -392,7 +392,7 @@ def _attribute(lowering: Lowering, expression: syntax.Attribute, scope: Lowering
         case checked.EndMeaning(process, end):
             return lowering.end_of(process, end, expression.span)
         case checked.RemoteVariableMeaning(process, name):
-            text = f"`{lowering.checked.source.slice(expression.base.span)}`"
+            text = f"`{lowering.checked.source.slice(expression.base.span) or 'self'}`"
             base = lower_expression(lowering, expression.base, scope)
             base = fit(base, lowering.id_domain(process), text, expression.base.span)
             if base != scope.local.get("self"):
