@@ -20,7 +20,7 @@ from dscheck.model_checking.explanations.step_effects import (
     inputs_of,
 )
 from dscheck.model_checking.model.analysis.traversal import effects_in
-from dscheck.model_checking.model.domains import Value
+from dscheck.model_checking.model.domains import List, Value
 from dscheck.model_checking.model.effects import Choose
 from dscheck.model_checking.model.layout import State, layout_of
 from dscheck.model_checking.model.physical_time import holds_times
@@ -98,6 +98,7 @@ class _Replay:
         self.state = min(initial_states(variant)[0], key=lambda state: len(_snapshot(self._other, state) ^ wanted))
         self.is_averted: bool | None = None
         self.last_difference: dict[str, int] = {}  # For each variable, the latest step that treats it differently.
+        self._keeps_order = any(one.role == "channel" and isinstance(one.domain, List) for one in variant.variables)
         self._number = 0  # That of the current step.
         self._substitutes: set[StepEffect] = set()  # The messages that only the variant has sent.
         self._unsent: set[StepEffect] = set()  # Those that only the run has sent.
@@ -159,7 +160,9 @@ class _Replay:
         self.last_difference.update((effect.subject, self._number) for effect in (*removed, *added))
         self._substitutes.update(effect for effect in added if effect.verb == "send")
         self._unsent.update(effect for effect in removed if effect.verb == "send")
-        return _sentence(removed, added, process)
+        overtaking = _overtaking(original, other) if self._keeps_order else None
+        clauses = (_sentence(removed, added, process), _order_clause(*overtaking, process) if overtaking else "")
+        return "; ".join(filter(None, clauses))
 
     def _rules_like(self, step: Transition) -> Iterator[tuple[int, Rule]]:
         wanted = _declaration(self._system.rules[step.rule])
@@ -281,7 +284,23 @@ def _without(effects: Sequence[StepEffect], others: Sequence[StepEffect]) -> lis
     return list(Counter(effects) - Counter(others))
 
 
+def _overtaking(original: Sequence[StepEffect], other: Sequence[StepEffect]) -> tuple[StepEffect, StepEffect] | None:
+    """Return the first send that the variant puts ahead of another on the same channel, and that other send."""
+    differing = {*_without(original, other), *_without(other, original)}
+
+    def by_channel(effects: Sequence[StepEffect]) -> list[StepEffect]:
+        sends = (effect for effect in effects if effect.verb == "send" and effect not in differing)
+        return sorted(sends, key=lambda send: (send.sender, send.receiver))  # The sort is stable.
+
+    pairs = zip(by_channel(other), by_channel(original), strict=True)
+    return next(((early, late) for early, late in pairs if early != late), None)
+
+
 # --- Wording ---
+
+
+def _order_clause(early: StepEffect, late: StepEffect, process: str) -> str:
+    return _located(f"sends {_objects([early], process)} before {late.text}", early.line)
 
 
 def _sentence(removed: Sequence[StepEffect], added: Sequence[StepEffect], process: str) -> str:

@@ -174,3 +174,37 @@ final: true
 check fixed: {"STEP = 0" if "STEP" in statements else "FIX = true"} expect holds"""
     (difference,) = counterexample(spec).contrast.differences
     assert difference.text.endswith(f"(line {line})")
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("order", "receiver", "is_named"), [("fifo", "Bob", True), ("fifo", "Carol", False), ("unordered", "Bob", False)]
+)
+@pytest.mark.parametrize(("head", "step"), [("action resend when not done", 1), ("on start", 0)])
+def test_order_of_sends_differs_only_on_one_fifo_channel(order, receiver, is_named, head, step):
+    spec = f"""protocol Resend
+const FIX = false
+message Sign, Revoke
+process Alice:
+    var done = false
+    {head}:
+        done = true
+        if not FIX: send Revoke to Bob
+        send Sign to {receiver}
+        if FIX: send Revoke to Bob
+process Bob:
+    var signed = false
+    var closed = false
+    on Sign: signed = true
+    on Revoke: closed = not signed
+process Carol:
+    on Sign: pass
+network:
+    order {order}
+invariant once: not Bob.closed
+final: true
+{FIXED}"""
+    contrast = counterexample(spec).contrast
+    texts = {one.step: one.text for one in contrast.differences} if contrast else {}
+    assert (step in texts) is is_named
+    assert not is_named or re.fullmatch(r"sends Sign .* before Revoke \(line 9\)", texts[step])
