@@ -4,6 +4,7 @@ Provides diagnostics, hover, completion, definitions, references, rename, outlin
 Requires the extra `dscheck[lsp]`.
 """
 
+import asyncio
 import re
 from io import StringIO
 
@@ -22,6 +23,8 @@ from dscheck.editors.lsp.references import completions, references, rename_spans
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.parser import is_another_tools
 from dscheck.version import version
+
+_TYPING_PAUSE = 0.15  # Seconds without a further edit, after which a document is analysed.
 
 
 class _SpecTextDocument(TextDocument):
@@ -95,8 +98,12 @@ def make_server() -> SpecServer:
         server.publish(params.text_document.uri)
 
     @server.feature(types.TEXT_DOCUMENT_DID_CHANGE)
-    def changed(params: types.DidChangeTextDocumentParams) -> None:
-        server.publish(params.text_document.uri)
+    async def changed(params: types.DidChangeTextDocumentParams) -> None:
+        # An analysis may take seconds, so one for each key press would fall ever further behind.
+        uri = params.text_document.uri
+        await asyncio.sleep(_TYPING_PAUSE)
+        if uri in server.documents and server.workspace.get_text_document(uri).version == params.text_document.version:
+            server.publish(uri)
 
     @server.feature(types.TEXT_DOCUMENT_DID_CLOSE)
     def closed(params: types.DidCloseTextDocumentParams) -> None:

@@ -102,6 +102,19 @@ def test_diagnostics_follow_edits_and_clear_on_close(client):
     assert client.problems(uri) == []
 
 
+def test_only_the_latest_of_several_quick_edits_is_analysed(client):
+    uri = "file:///typed.dsc"
+    client.open(SPEC, uri)
+    for version in range(2, 32):
+        change = {"text": SPEC.replace("mode = inside", f"mode = typo{version}")}
+        document = {"uri": uri, "version": version}
+        client.notify("textDocument/didChange", {"textDocument": document, "contentChanges": [change]})
+    outdated = 0
+    while "typo31" not in client.problems(uri)[0]["message"]:
+        outdated += 1
+    assert outdated < 10  # On a busy machine, the client may pause between two edits.
+
+
 @pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
 @pytest.mark.parametrize("separator", "\v\f\x1c\x1d\x1e\x85\u2028\u2029")
 def test_only_cr_and_lf_end_a_line(client, separator, newline):
