@@ -14,7 +14,6 @@ from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.model.lower import lower
 from dscheck.model_checking.model.plans import plans_of
 from dscheck.model_checking.model.system import System
-from dscheck.model_checking.model.values import show
 from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
 
 FORMULA = "the_nearest_state"  # The name of the added property.
@@ -58,7 +57,7 @@ def values_along(position: Position, text: str) -> list[str]:
     for state in position.run.states:
         try:
             value = evaluate(expression, scope_of(system, state, layout=layout))
-            values.append(show(value, expression.domain, system.singletons))
+            values.append(system.value_text(value, expression.domain))
         except StepFailed as error:
             values.append(f"undefined: {failure_text(error.failed)}")
     return values

@@ -154,7 +154,7 @@ class Describer:
     def values(self, state: State) -> Iterator[tuple[str, str]]:
         """Yield the name and printed value of each displayed variable."""
         for name, value, domain in self._entries(state):
-            yield name, show(value, domain, self.system.singletons)
+            yield name, show(value, domain, self.system.singletons, named_fields=True)
 
     def json_values(self, state: State) -> Iterator[tuple[str, object]]:
         """Yield the name and JSON value of each displayed variable."""
@@ -341,8 +341,8 @@ class Describer:
             if old != new:
                 yield Change(
                     name,
-                    show(old, domain, singletons),
-                    show(new, domain, singletons),
+                    show(old, domain, singletons, named_fields=True),
+                    show(new, domain, singletons, named_fields=True),
                     as_json(old, domain, singletons),
                     as_json(new, domain, singletons),
                 )

@@ -21,7 +21,6 @@ from dscheck.model_checking.model.constraints import constrained
 from dscheck.model_checking.model.expressions import Expression
 from dscheck.model_checking.model.layout import State, layout_of
 from dscheck.model_checking.model.system import System, Variable
-from dscheck.model_checking.model.values import show
 from dscheck.model_checking.search.stepper import Formulas
 
 MAX_TRANSITIONS = 2_000
@@ -135,7 +134,7 @@ def _local_states(system: System, variables: set[str], state: State) -> dict[_Ow
         owner = (variable.indices[0].process, indices[0]) if indices else ("", 0)
         if variable.name in variables:
             name = variable.name.rpartition(".")[2]
-            values.setdefault(owner, []).append(f"{name} = {show(value, variable.domain, system.singletons)}")
+            values.setdefault(owner, []).append(f"{name} = {system.value_text(value, variable.domain)}")
         elif variable.role in _FAULTS and not value:
             faulty[owner] = _FAULTS[variable.role]
     return {owner: ", ".join(texts) for owner, texts in values.items()} | faulty

@@ -572,8 +572,8 @@ class System:
         return process if process in self.singletons else f"{process}[{index}]"
 
     def value_text(self, value: Value, domain: Domain) -> str:
-        """Format a value in the notation of the spec language, with the names of `process_name`."""
-        return show(value, domain, self.singletons, self.node_names)
+        """Format a value in the notation of the spec language, with field names and the names of `process_name`."""
+        return show(value, domain, self.singletons, self.node_names, named_fields=True)
 
     @property
     def obligations(self) -> tuple[Obligation, ...]:

@@ -19,15 +19,24 @@ def _show_time(variable: int, shift: Value) -> str:
     return (f"t{variable}" if variable > 0 else "now") + (f"{shift:+}" if shift else "")
 
 
-def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset(), names: NodeNames | None = None) -> str:
+def show(
+    value: Value,
+    domain: Domain,
+    singletons: frozenset[str] = frozenset(),
+    names: NodeNames | None = None,
+    *,
+    named_fields: bool = False,
+) -> str:
     """Format a value in the notation of the spec language. Processes in `singletons` get no index.
 
     Args:
         names: replace those of some processes.
+        named_fields: writes `Entry(term=1, value=2)` for a reader. Step labels and JSON values have `Entry(1, 2)`,
+            because saved tests and traces contain them.
     """
 
     def text(item: Value, of: Domain) -> str:
-        return show(item, of, singletons, names)
+        return show(item, of, singletons, names, named_fields=named_fields)
 
     if value is None:
         return "none"
@@ -58,7 +67,8 @@ def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset(),
                 return text((end[0], end[1] - start[1]), TIME)
             return f"{text(end, TIME)} - ({text(start, TIME)})"
         case domains.Record(name, fields):
-            return f"{name}({', '.join(text(v, d) for (_, d), v in zip(fields, value, strict=True))})"
+            parts = ((field, text(item, of)) for (field, of), item in zip(fields, value, strict=True))
+            return f"{name}({', '.join(f'{field}={part}' if named_fields else part for field, part in parts)})"
         case domains.Tuple(items):
             return f"({', '.join(text(v, d) for d, v in zip(items, value, strict=True))})"
         case domains.Message():
@@ -86,7 +96,7 @@ def message_fields(value: Value, domain: domains.Message, singletons: frozenset[
     """Return the formatted fields of a message by name, including the generated `@clock` field."""
     fields = domain.kind(value[0]).fields
     return {
-        name: show(field, of, singletons)
+        name: show(field, of, singletons, named_fields=True)
         for (name, of), field in zip(fields, value[1:], strict=True)
         if not name.startswith("·")
     }

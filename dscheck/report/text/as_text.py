@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from dscheck.base.diagnostics import Severity
 from dscheck.base.wording import counted
 from dscheck.host.terminal import shell_command
-from dscheck.report.text.assumptions import caveats_of_passes, notes_on_files
+from dscheck.report.text.assumptions import Qualifier, caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
 from dscheck.report.text.met_results import met_lines, setting_words, switched_off_text, usual_settings
 from dscheck.report.text.run_ending import deciding_first, deciding_run, uncounted_text, with_length
@@ -21,6 +22,7 @@ from dscheck.report.text.status import (
     headline,
     keyed,
     label,
+    qualifier_lines,
     remarks,
     status,
 )
@@ -121,12 +123,21 @@ def result_as_text(
         pictures = block_diagrams(result, options, style)
     else:
         runs = _printed_runs(result, options)
+        # How a violation was found matters less than the violation, so those notes follow the runs.
+        deferred = result.routine_notes if runs and result.counterexamples else ()
         shown = _check_headline(file, result, name_width, style)
-        lines = _check_lines(file, result, runs, options)
-        pictures = _runs(file, result, runs, options, style)
+        lines = _check_lines(file, result, runs, options, deferred)
+        pictures = chain(_runs(file, result, runs, options, style), _closing_notes(file, result, deferred))
     for role, text in (*lines, *_next_command(result, options)):
         shown.append(" " * LEFT + (style(role, text) if role else text))
     return "\n\n".join(["\n".join(shown), *pictures])
+
+
+def _closing_notes(file: FileResult, check: CheckResult, deferred: Sequence[str]) -> Iterator[str]:
+    """Yield one paragraph with those notes of a check that are `deferred`, if it has any."""
+    notes = [Qualifier("note", note) for note in check.notes if note in deferred]
+    if notes:
+        yield "\n".join(" " * LEFT + text for note in notes for _, text in qualifier_lines(file, note))
 
 
 def _check_headline(file: FileResult, check: CheckResult, name_width: int, style: Style) -> list[str]:
@@ -219,7 +230,7 @@ def _expected(check: CheckResult) -> str:
 
 
 def _check_lines(
-    file: FileResult, check: CheckResult, runs: Sequence[Counterexample], options: TextOptions
+    file: FileResult, check: CheckResult, runs: Sequence[Counterexample], options: TextOptions, deferred: Sequence[str]
 ) -> Iterator[Line]:
     room = WIDTH - LEFT
     if check.met is None and not check.doubt:  # A doubt is listed below.
@@ -230,7 +241,8 @@ def _check_lines(
     for line in flow(settings, room):
         yield "dim", line
     yield from _property_lines(check, _listed_properties(check, runs, options))
-    yield from remarks(file, check, options)
+    notes = tuple(note for note in check.notes if note not in deferred)
+    yield from remarks(file, replace(check, notes=notes), options)
     if check.expect == "scenario":
         yield "dim", f"{counted(check.statistics.depth, 'step')}, {duration(check.statistics.seconds)}"
     elif _is_decided_by_solver(check):  # The counts of an abandoned search would mislead.

@@ -407,14 +407,14 @@ def runs_before(plan: Plan, system: System) -> list[tuple[State, Run]]:
     return [(state, run) for run, state, *_ in replay.candidates if state is not None]
 
 
-def steps_before(plan: Plan, system: System, values: Mapping[str, str]) -> tuple[Step, ...]:
-    """Return the steps by which the scenario of a check reaches the state with these printed values.
+def steps_before(plan: Plan, system: System, values: Mapping[str, object]) -> tuple[Step, ...]:
+    """Return the steps by which the scenario of a check reaches the state with these JSON values.
 
     There are none if the check has no scenario, or if that does not end in such a state.
     """
     for state, run in runs_before(plan, system):
         describer = Describer(system, layout_of(system))
-        if dict(describer.values(state)) == values:
+        if dict(describer.json_values(state)) == values:
             return tuple(describer.steps(run))
     return ()
 
