@@ -89,6 +89,7 @@ def explore(
         url = f"{server.url}#{position.address}"
         write_stdout(f"{url}\n")
         write_stderr("press Ctrl-C to stop; use --text to explore without a browser")
+        write_stderr("the address is valid until then; afterwards, pass it to --run to reopen its run")
         if not no_browser:
             threading.Thread(target=open_url, args=(url,), daemon=True).start()
         server.serve_forever()

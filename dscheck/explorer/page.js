@@ -41,11 +41,22 @@ function changed(values) {
   return run.toString();
 }
 
-async function open(query, later = []) {
+async function open(query, later = [], isNewEntry = false) {
   view = await request({ ...query, watch: watched.join("\n") });
   ahead = later;
-  history.replaceState({ watched }, "", `#${view.run}`);
+  const hasPrevious = isNewEntry || Boolean(history.state?.hasPrevious);
+  history[isNewEntry ? "pushState" : "replaceState"]({ watched, ahead, hasPrevious }, "", `#${view.run}`);
   show();
+}
+
+// Begin another run. The current one stays in the browser's history, unless nothing of it would be lost.
+function restart(values) {
+  const isLoss = Object.keys(values).length > 0 || steps().length + ahead.length > 0;
+  return open({ run: changed({ ...values, steps: "" }) }, [], isLoss);
+}
+
+function openPrevious() {
+  if (history.state?.hasPrevious) history.back();
 }
 
 function goTo(length) {
@@ -59,7 +70,7 @@ function watch(expressions) {
   return open({ run: view.run }, ahead);
 }
 
-// Ignore the second click of a double click, which refers to a step of the previous state.
+// A click that was queued behind another may refer to a step of an earlier state.
 const take = (offer) => view.offers.includes(offer) && open({ run: changed({ steps: [...steps(), offer.move].join(".") }) });
 
 function search(nearest) {
@@ -117,6 +128,7 @@ function show() {
   Object.assign(byId("start"), { max: view.starts, value: Number(parts().get("start")) + 1 });
   byId("other-drawing").hidden = !pinned;
   byId("other").hidden = !pinned;
+  byId("undo").hidden = !history.state.hasPrevious;
   viewer.load(view.figure, view.source, view.drawing.markup);
   viewer.show(view.steps.length, view.steps.length + ahead.length, pinned && new Map(Object.entries(pinned.values)));
   if (pinned) {
@@ -137,7 +149,8 @@ function show() {
 }
 
 const CLICKS = {
-  anew: () => open({ run: view ? changed({ steps: "" }) : "" }),
+  anew: () => (view ? restart({}) : open({ run: "" })),
+  undo: openPrevious,
   pin: () => { pinned = view; show(); },
   forget: () => { pinned = null; show(); },
   swap: async () => {
@@ -148,8 +161,14 @@ const CLICKS = {
   },
 };
 for (const [id, work] of Object.entries(CLICKS)) byId(id).onclick = () => enqueue(work);
-byId("check").onchange = ({ target: { value } }) => enqueue(() => open({ run: changed({ check: value, start: 0, steps: "" }) }));
-byId("start").onchange = ({ target: { value } }) => enqueue(() => open({ run: changed({ start: value - 1, steps: "" }) }));
+byId("check").onchange = ({ target: { value } }) => enqueue(() => restart({ check: value, start: 0 }));
+byId("start").onchange = ({ target: { value } }) => enqueue(() => restart({ start: value - 1 }));
+// The second click of a double click would hit whatever the first one has put under the pointer.
+document.addEventListener("click", (event) => {
+  if (event.detail < 2 || !event.target.closest("#offers, #drawing, #undo")) return;
+  event.stopPropagation();
+  event.preventDefault();
+}, { capture: true });
 byId("nearest").onsubmit = (event) => {
   event.preventDefault();
   const wanted = byId("wanted").value;
@@ -166,9 +185,10 @@ for (const saver of all(document, "[data-file]")) {
   saver.onclick = () => enqueue(async () => {
     const name = saver.dataset.file;
     const folder = byId("folder").value.trim() || ".";
-    const { text, spec } = await request({ run: view.run, save: name.match(/\.\w+$/)[0], folder });
+    const { text, spec, advice } = await request({ run: view.run, save: name.match(/\.\w+$/)[0], folder });
     make("a", { href: URL.createObjectURL(new Blob([text])), download: name }).click();
     if (/\.(py|jsonl)$/.test(name)) showStatus(`Move ${name} to the folder ${folder}, where it finds the spec at ${spec}.`);
+    else if (advice) showStatus(advice);
   });
 }
 document.onkeydown = (event) => {
@@ -177,9 +197,13 @@ document.onkeydown = (event) => {
   if (/^[1-9]$/.test(event.key)) enqueue(() => take(view.offers[event.key - 1]));
   else if (event.key === "/") byId("wanted").select();
   else if (event.key === "t") toggleTheme();
+  else if (event.key === "ArrowLeft" && !event.repeat) enqueue(() => (steps().length ? goTo(steps().length - 1) : openPrevious()));
   else if (viewer.keys[event.key]) viewer.keys[event.key]();
   else return;
   event.preventDefault();
 };
-window.onhashchange = () => enqueue(() => open({ run: location.hash.slice(1) }));
-window.onhashchange();
+window.onpopstate = () => {
+  const [run, later] = [location.hash.slice(1), history.state?.ahead];
+  enqueue(() => open({ run }, later));
+};
+window.onpopstate();

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from pathlib import Path
+from zlib import crc32
 
 from dscheck.base.diagnostics import UserError
 from dscheck.conformance.simulation.run_events import recorded
@@ -14,7 +15,7 @@ from dscheck.model_checking.semantics.replay import Run
 from dscheck.model_checking.verdicts.scenarios.replay import violated_at_end
 from dscheck.report.diagrams.picture import Figure
 from dscheck.report.diagrams.svg import svg_document
-from dscheck.report.exports.scenario import scenario_text
+from dscheck.report.exports.scenario import scenario_identifier, scenario_text
 from dscheck.report.text.run_ending import violation_text
 from dscheck.results.run_as_diagram import diagram_of
 from dscheck.test_generation.covering import Case
@@ -27,6 +28,21 @@ SUFFIXES = (".jsonl", ".py", ".scenario", ".svg")
 def command_of(position: Position, spec: str = "") -> str:
     """Return the shell command that reopens the run. `spec` replaces the path by which the spec was opened."""
     return dscheck_command("explore", [spec or position.system.source.path], "--run", str(position.address))
+
+
+def scenario_name(position: Position) -> str:
+    """Name a run by its violation or last step, and by a checksum that tells it from others: `explored_mutex_3fa2`."""
+    violated = violated_at_end(position.system, position.run)
+    last = [step.action for step in position.described_run.steps[-1:]]
+    subject = next(iter((*violated, *last)), "start")
+    return scenario_identifier(f"explored {subject} {crc32(str(position.address).encode()) & 0xFFFF:04x}")
+
+
+def scenario_advice(position: Position, file: str) -> str:
+    """Say how to use a file to which the run has been saved as a scenario."""
+    spec = position.system.source.path
+    command = dscheck_command("check", [spec], "--check", scenario_name(position))
+    return f"A scenario is part of its spec: append {file} to {spec}, and run `{command}`."
 
 
 def export_run(position: Position, suffix: str, folder: Path) -> str:
@@ -48,7 +64,7 @@ def export_run(position: Position, suffix: str, folder: Path) -> str:
     if suffix == ".svg":
         return svg_document([Figure(system.protocol, violation_text(run), diagram_of(run), run.initial, ())])
     if suffix == ".scenario":
-        return scenario_text("explored", system.settings, _scenario_lines(position))
+        return scenario_text(scenario_name(position), system.settings, _scenario_lines(position))
     if position.failed:
         raise UserError("the last step fails, so it cannot be part of a trace or test", "go back, or save a diagram")
     if suffix == ".py":

@@ -21,7 +21,7 @@ from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
-from dscheck.explorer.saving import export_run
+from dscheck.explorer.saving import export_run, scenario_advice
 from dscheck.explorer.view import expression_data, view_of
 from dscheck.host.files import path_relative_to
 from dscheck.report.diagrams.viewer.run_view import (
@@ -40,6 +40,13 @@ _HEADERS = {
     "X-Content-Type-Options": "nosniff",
     "Cache-Control": "no-store",
 }
+_UNKNOWN_ADDRESS = """\
+Open the address that `dscheck explore` has printed. It is new on each start.
+
+If this address is from an earlier start, reopen its run with the text after the #:
+
+    dscheck explore FILE --run 'TEXT'
+"""
 
 
 class ExplorerServer(ThreadingTCPServer):
@@ -81,6 +88,7 @@ class ExplorerServer(ThreadingTCPServer):
                     return {
                         "text": export_run(position, query["save"], folder),
                         "spec": path_relative_to(folder, self._spec),
+                        "advice": scenario_advice(position, "the file") if query["save"] == ".scenario" else "",
                     }
                 if "nearest" in query:
                     address, message = nearest(position, query["nearest"], self._limits)
@@ -110,7 +118,7 @@ class _Request(BaseHTTPRequestHandler):
         # Reject other host names to prevent DNS rebinding. Accept any port, to allow port forwarding.
         is_local = self.headers.get("Host", "").partition(":")[0] in {"127.0.0.1", "localhost"}
         if not (is_local and secrets.compare_digest(token.encode(), self.server.token.encode())):
-            self._send("open the address that `dscheck explore` has printed", "text/plain", HTTPStatus.FORBIDDEN)
+            self._send(_UNKNOWN_ADDRESS, "text/plain", HTTPStatus.FORBIDDEN)
         elif name == "view":
             self._send(json.dumps(self.server.execute(dict(parse_qsl(query)))), "application/json")
         elif not name:

@@ -9,7 +9,7 @@ from dscheck.base.options import Limits
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
-from dscheck.explorer.saving import command_of, export_run
+from dscheck.explorer.saving import command_of, export_run, scenario_advice
 from dscheck.model_checking.explanations.descriptions import Describer
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.report.text.columns import WIDTH, flow, printable
@@ -21,7 +21,7 @@ from dscheck.results.times_with_units import with_units
 
 HELP = """\
 NUMBER       Take the step with this number.
-back, forth  Undo or redo one step.
+back, forth  Undo or redo one step. `back` also undoes `start`.
 why          Explain the disabled steps and the status of each property.
 state, run   Print the current state, or the steps taken so far.
 go GOAL      Go to the nearest state that satisfies a formula, enables a step,
@@ -35,12 +35,13 @@ help, quit   Print this list, or exit."""
 
 
 class Terminal:
-    """A terminal session: the current run, the undone steps and a pinned branch."""
+    """A terminal session: the current run, the undone steps, the runs before a restart and a pinned branch."""
 
     def __init__(self, position: Position, limits: Limits) -> None:
         self._position = self._pinned = position
         self._limits = limits
         self._ahead: tuple[Move, ...] = ()
+        self._before_restart: list[tuple[RunLink, tuple[Move, ...]]] = []
 
     def offered(self) -> Iterator[str]:
         """Yield the lines that list the violated properties and the enabled steps."""
@@ -70,9 +71,12 @@ class Terminal:
                 return self._go(position.after(position.enabled_steps[int(number) - 1].move))
             case ["back"] if address.steps:
                 return self._go(replace(address, steps=address.steps[:-1]), (address.steps[-1], *self._ahead))
+            case ["back"] if self._before_restart:
+                return self._go(*self._before_restart.pop())
             case ["forth"] if self._ahead:
                 return self._go(position.after(self._ahead[0]), self._ahead[1:])
             case ["start", number] if number in map(str, range(1, len(position.initial) + 1)):
+                self._before_restart.append((address, self._ahead))
                 return self._go(replace(address, start=int(number) - 1, steps=()))
             case ["go", goal]:
                 link, message = nearest(position, goal, self._limits)
@@ -111,7 +115,7 @@ class Terminal:
             case ["link"]:
                 return [command_of(position)]
             case ["save", name]:
-                return [_save(position, Path(name))]
+                return _save(position, Path(name))
             case ["help"]:
                 return [HELP]
             case []:
@@ -136,11 +140,12 @@ def _reasons(reasons: Iterable[Reason], depth: int = 1) -> Iterator[str]:
         yield from _reasons(reason.because, depth + 1)
 
 
-def _save(position: Position, path: Path) -> str:
+def _save(position: Position, path: Path) -> list[str]:
     text = export_run(position, path.suffix, path.parent)
     try:
         with path.open("x", encoding="utf-8") as file:
             file.write(text)
     except OSError as error:
         raise UserError(f"{path} cannot be written: {error.strerror}", "choose another name") from None
-    return f"written to {path}"
+    advice = [scenario_advice(position, str(path))] if path.suffix == ".scenario" else []
+    return [f"written to {path}", *advice]

@@ -26,6 +26,7 @@ STDIN = "-"
 SUFFIX = ".dsc"
 _MAX_HEADER_LENGTH = 100_000  # characters to scan for another tool's header
 _DECLARATION = rb"(?m)^\W*protocol +\w|^process +\w+ *[\[:]"
+_SCENARIO = rb"\s*scenario \w+:"
 _NUMBER = rf"[0-9]+(?:\.[0-9]+)?(?:{EXPONENT.pattern})?"
 _WITH_POLICY = r"(.*[\w)])\s+([A-Za-z]+)"  # `N + 1 drop`, but not `N + F`
 _PACKAGE_FOLDERS = ("site-packages", "dist-packages")
@@ -135,6 +136,8 @@ def _read(path: Path) -> SourceFile | tuple[str, Diagnostic]:
         data = path.read_bytes()
         if path.suffix.lower() != SUFFIX and data.strip() and not re.search(_DECLARATION, data):
             remedy = f"to check a recorded trace or a log, run `{dscheck_command('verify', [path])}`"
+            if re.match(_SCENARIO, data):
+                remedy = "it is a scenario, which is part of a spec: append it to that file, and check the spec"
             return str(path), Diagnostic("", f"{path} is not a spec", help=remedy)
         return _decode(str(path), data)
     except FileNotFoundError:

@@ -1,6 +1,7 @@
 """The explorer: stepping, searching, sharing and exporting runs, and the server's access control."""
 
 import io
+import re
 import runpy
 import shlex
 from http.client import HTTPConnection
@@ -44,6 +45,7 @@ def typed(spec, monkeypatch, capsys):
             0,
             "mutual_exclusion: violated\n  count(c in Client if c.mode == inside) <= 1 is false",
         ),
+        ("1; start 1; back; state", 0, "Client[0].mode = waiting, Client[1].mode = idle"),
         ("1; go served", 0, "steps taken: 2"),
         ("1; go Client[1] leave", 0, "after step 4, Client[1] on Grant from Server"),
         ("go Server.holder == Client[1]", 0, "after step 2, Server on Acquire from Client[1]"),
@@ -109,6 +111,18 @@ def test_saved_files_refer_to_the_spec_by_a_relative_path(spec, folder, path):
             assert spec.absolute().as_posix() not in text
 
 
+def test_saved_scenarios_can_be_appended_to_the_spec_and_checked(typed, spec, capsys):
+    _, text = typed("1; save a.scenario; back; 2; save b.scenario; go mutual_exclusion; save c.scenario")
+    assert run(["check", "a.scenario"]) == 2
+    error = "".join(capsys.readouterr())
+    assert "append" in error
+    assert "verify" not in error
+
+    spec.write_text(spec.read_text() + "".join(Path(f"{name}.scenario").read_text() for name in "abc"))
+    commands = set(re.findall(r"run `dscheck (.*)`", text))
+    assert [run(shlex.split(command)) for command in commands] == [0, 0, 0]
+
+
 def test_a_view_has_its_status_under_both_keys(lock_spec):
     with ExplorerServer(lock_spec, Limits()) as server:
         view = server.execute({"nearest": "true"})
@@ -131,6 +145,7 @@ def test_server_rejects_foreign_requests(server, path, host, status):
     connection.request("GET", path.replace("TOKEN", server.token), headers={"Host": host})
     with connection.getresponse() as response:
         assert response.status == status
+        assert status != 403 or b"--run" in response.read()
 
 
 def test_truncated_search_is_unknown(server):

@@ -65,3 +65,42 @@ def test_narrow_and_dark_with_markup_in_the_spec(tab, server, spec):
     with tab.expect_download() as saved:
         tab.click("[data-file='run.svg']")
     assert "&lt;img" in saved.value.path().read_text()
+
+
+def test_double_click_takes_one_step(tab, server):
+    tab.goto(server.url)
+    settled_text(tab)
+    tab.hover("#offers button")
+    for count in (1, 2):  # The page has shown the next state before the second click.
+        tab.mouse.down(click_count=count)
+        tab.mouse.up(click_count=count)
+        assert settled_text(tab, ".where") == "step 1 of 1"
+
+
+def test_restart_and_change_of_check_can_be_undone(tab, server, spec):
+    spec.write_text(f"{spec.read_text()}\ncheck three: N = 3 expect holds\n")
+    tab.goto(server.url)
+    settled_text(tab)
+    for key in ("1", "1", "1", "ArrowLeft"):
+        tab.keyboard.press(key)
+    assert settled_text(tab, ".where") == "step 2 of 3"
+    address = tab.url
+    for leave, undo in (
+        (lambda: tab.click("#anew"), lambda: tab.keyboard.press("ArrowLeft")),
+        (lambda: tab.select_option("#check", "three"), lambda: tab.click("#undo")),
+        (lambda: tab.click("#anew"), tab.go_back),
+    ):
+        leave()
+        assert settled_text(tab, ".where") == "start"
+        undo()
+        tab.wait_for_selector("#undo", state="hidden")
+        assert (settled_text(tab, ".where"), tab.url) == ("step 2 of 3", address)
+
+
+def test_saving_a_scenario_says_where_it_belongs(tab, server, spec):
+    tab.goto(server.url)
+    tab.click("#offers button")
+    with tab.expect_download() as saved:
+        tab.click("[data-file='run.scenario']")
+    name = saved.value.path().read_text().split()[1].rstrip(":")
+    assert f"{spec.name} --check {name}" in settled_text(tab)

@@ -10,6 +10,11 @@ from dscheck.results.verdict import CheckResult, Report
 from dscheck.traces.verdict import TraceReport
 
 
+def scenario_identifier(name: str) -> str:
+    """Join the words of a name with underscores."""
+    return "_".join(re.findall(r"\w+", name))
+
+
 def scenario_text(name: str, settings: Mapping[str, str], lines: Iterable[str], start: str = "") -> str:
     """Return a block that begins with a blank line. `start` names the scenario that it continues."""
     clauses = [f"from {start}"] if start else []
@@ -17,9 +22,8 @@ def scenario_text(name: str, settings: Mapping[str, str], lines: Iterable[str], 
     clauses += [
         f"{key} = {value}" for key, value in settings.items() if value != "unlimited" or key == "network.duplicate"
     ]
-    identifier = "_".join(re.findall(r"\w+", name))
     body = "".join(f"    {line}\n" for line in list(lines) or ["expect true"])
-    return f"\nscenario {identifier}: {', '.join(clauses)}\n{body}"
+    return f"\nscenario {scenario_identifier(name)}: {', '.join(clauses)}\n{body}"
 
 
 def report_as_scenarios(report: Report | TraceReport) -> str:

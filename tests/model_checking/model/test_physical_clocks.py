@@ -296,7 +296,7 @@ def test_scenario_that_the_explorer_saves_is_met():
     position = Position(source, RunLink())
     saved = export_run(Position(source, position.after(position.enabled_steps[0].move)), ".scenario", ROOT)
     assert "given" not in saved
-    assert check_text(AGEING + saved, CheckOptions(checks=("explored",))).checks[0].met
+    assert check_text(AGEING + saved, CheckOptions(checks=(saved.split()[1].rstrip(":"),))).checks[0].met
 
 
 @pytest.mark.second_tier

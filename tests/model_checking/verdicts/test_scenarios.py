@@ -147,7 +147,7 @@ def test_an_explorer_run_is_saved_with_its_initial_state():
     position = Position(source, RunLink(start=3))
     saved = export_run(Position(source, position.after(position.enabled_steps[0].move)), ".scenario", "lock")
     expectation = "    expect Node[0].coin == 1 and Node[0].mode == waiting\n"
-    assert dscheck.check_text(LOCK + saved + expectation, checks="explored").ok
+    assert dscheck.check_text(LOCK + saved + expectation, checks=saved.split()[1].rstrip(":")).ok
 
 
 @pytest.mark.second_tier
