@@ -156,9 +156,9 @@ def result_word(row: SweepRow, name: str) -> str:
 
 
 def result_text(row: SweepRow, name: str) -> str:
-    """Return the `result_word` of a decided property, with the depth if it holds only to one."""
+    """Return the `result_word` of a property, with the depth if it holds only to one."""
     cell = row.cell(name)
-    word = result_word(row, name)
+    word = result_word(row, name) or "unknown"
     return f"{word} to depth {cell.depth}" if cell.outcome is Outcome.HOLDS_WITHIN else word
 
 
@@ -173,7 +173,8 @@ class SweepBoundary:
         below: the lesser value of the key.
         above: the greater value, which is the next one unless the search has `stopped`.
         result_below: `holds` or `violated`. A deadlock or run-time error that does not occur is `none`, a goal is
-            `reached` or `never reached`, and a query has its value. A bounded pass is like `holds to depth 12`.
+            `reached` or `never reached`, and a query has its value. A bounded pass is like `holds to depth 12`,
+            and one in doubt is `unknown`.
         result_above: the other result.
         stopped: why the two values are not neighbours, if they are not: a row between them had no result.
     """

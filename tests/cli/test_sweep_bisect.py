@@ -231,7 +231,7 @@ def test_equal_ends_claim_nothing_about_the_values_between():
     ("target", "constants", "ends", "line"),
     [
         ("count.dsc::short", {}, (2, 6), "small: holds at 2, holds to depth 3 at 6"),
-        ("count.dsc", {}, (0, 1), "small: holds! at 0, holds at 1"),
+        ("count.dsc", {}, (0, 9), "small: holds at 4, violated at 5"),  # The pass at 0 is in doubt.
         ("count.dsc", {"faults.crash": 1, "faults.recover": 1}, (4, 5), "small: holds~ at 4, violated at 5"),
     ],
 )

@@ -13,6 +13,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.language.checked import LiteralMeaning
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.syntax.traversal import walk
+from tests.support.fixtures.doubted import met_by_search
 
 # The variable `leader` hides the enum value in the process.
 QUALIFIED = """protocol Q
@@ -70,7 +71,7 @@ def checked(tmp_path):
 
 def test_qualified_values_give_the_results_of_plain_ones(checked):
     qualified, plain = (checked(text) for text in (QUALIFIED, PLAIN))
-    assert qualified.ok
+    assert all(map(met_by_search, qualified.checks))
     assert [one.statistics.states for one in qualified.checks] == [one.statistics.states for one in plain.checks]
 
 

@@ -75,9 +75,9 @@ def test_pass_without_the_fault_states_the_offset_and_the_assumption(setting):
     assert any("set back" in assumption for assumption in check.assumptions)
 
 
-def test_fault_on_a_clock_without_an_offset_gets_a_warning():
+def test_fault_on_a_clock_without_an_offset_is_a_doubt():
     check = checked(JOURNAL, "clock.offset = 0")
-    assert check.met
+    assert check.met is None
     assert [warning.kind for warning in check.warnings] == ["doubt"]
 
 

@@ -6,6 +6,7 @@ from dscheck.base.options import CheckOptions, NativeOptions
 from dscheck.cli import commands
 from dscheck.model_checking.engines.strategy import restarts
 from dscheck.model_checking.pipeline import check_text, timed_liveness
+from tests.support.fixtures.doubted import met_by_search
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.oracles.interpreter import verdicts
 from tests.support.oracles.unreduced_polls import with_automata
@@ -78,7 +79,7 @@ def checked(text, reduce):
 def test_formula_has_its_verdict_and_allows_symmetry_if_plain(formula, holds):
     text = STAGES.format(formula)
     check = checked(text, "all")
-    assert check.met == holds
+    assert met_by_search(check) == holds
     assert systems(text)[0].properties[0].needs_automaton == (formula in GENERAL)
     assert check.statistics.states == (3 if formula in PLAIN else 7)
 
@@ -134,7 +135,7 @@ check c: expect holds
 """
     monkeypatch.setattr(timed_liveness, "STATES_BEFORE_DEADLINES", 2)
     check = checked(text, "auto")
-    assert check.met == holds
+    assert met_by_search(check) == holds
     assert any("proved `within" in note for note in check.notes) == holds
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.doubted import met_by_search
 
 LEVELS = 30
 PROCESS = """protocol P
@@ -58,4 +59,4 @@ def test_excessive_call_depth_is_reported():
 
 def test_repeated_calls_of_one_function_keep_their_own_values():
     functions = f"def g(y) = {' + '.join('y' * 60)}\ndef h(a, b, c) = g(a) + g(a) + g(b) + g(b) + g(c) + g(c)"
-    assert check_of("x", "x", f"h(1, 2, A.x) == 120 * (3 + A.x)\n{functions}", levels=1).met
+    assert met_by_search(check_of("x", "x", f"h(1, 2, A.x) == 120 * (3 + A.x)\n{functions}", levels=1))

@@ -3,6 +3,7 @@
 import pytest
 
 import dscheck
+from tests.support.fixtures.doubted import is_unviolated
 from tests.support.fixtures.tiered_cases import one_healthy
 
 WIDE_QUORUM = """protocol Wide
@@ -88,7 +89,7 @@ def test_too_many_subsets_to_enumerate_leave_unknown_only_what_depends_on_them(c
 def test_too_many_subsets_to_enumerate_leave_other_invariants_decided():
     text = WIDE_QUORUM + RESTART + ALL_IF_MOST + "invariant any_value: Counter.all_voted or true\n"
     (check,) = dscheck.check_text(text).checks
-    assert [prop.name for prop in check.properties if prop.outcome.value == "unknown"] == ["deadlock"]
+    assert [prop.name for prop in check.properties if not is_unviolated(prop)] == ["deadlock"]
 
 
 def test_a_signature_that_is_not_recorded_leaves_said_unknown():

@@ -12,6 +12,7 @@ from dscheck.base.options import CheckOptions, Limits
 from dscheck.model_checking.pipeline import check_text
 from dscheck.model_checking.search import automaton
 from dscheck.report.text.as_text import report_as_text
+from tests.support.fixtures.doubted import met_by_search
 from tests.support.fixtures.tiered_cases import only_first
 
 # Every fair run climbs to 2, and may then alternate between 2 and 3 or stop at 2.
@@ -265,7 +266,7 @@ def test_enabled_keeps_its_arguments_apart_from_the_parameters_of_the_action(eng
     system += "invariant f: forall q, n in Node: enabled(q.pick(n)) iff q != n and q.peer == none\n"
     system += "step g: exists n in Node: old(n.peer) == none\n"
     check = checked(system, clauses=f"constraint {some_pick} expect holds", engine=engine, reduce="none")
-    assert (check.met, check.statistics.states, check.statistics.pruned) == (True, 16, 4)
+    assert (met_by_search(check), check.statistics.states, check.statistics.pruned) == (True, 16, 4)
 
 
 def test_trace_validation_says_that_it_does_not_check_a_formula(tmp_path):
@@ -285,7 +286,7 @@ def test_trace_validation_says_that_it_does_not_check_a_formula(tmp_path):
 )
 def test_quantifier_inside_a_formula_gets_a_warning_if_its_set_is_always_empty(quantifier, is_empty):
     check = checked(COUNTER + "const K = 0\n", f"always ({quantifier})")
-    assert check.met
+    assert met_by_search(check)
     warnings = [warning.text for warning in check.warnings if warning.kind == "doubt"]
     assert warnings == ([f"f: `{quantifier}` ranges over an empty set"] if is_empty else [])
 
@@ -335,7 +336,7 @@ def test_value_outside_a_computed_set_does_not_exercise_an_implication(claim):
     ),
 )
 def test_goal_is_not_evaluated_for_a_value_outside_a_computed_set(claim):
-    assert checked(PAIRS + claim.format(DISTINCT) + "\n").met
+    assert met_by_search(checked(PAIRS + claim.format(DISTINCT) + "\n"))
 
 
 def test_explanation_of_a_goal_omits_the_test_of_range():

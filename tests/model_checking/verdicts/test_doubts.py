@@ -196,6 +196,26 @@ def test_a_violation_stands_whatever_is_in_doubt(more, exit_code):
     assert (report.exit_code(), doubts_of(report)) == (exit_code, {"order-of-set"}), report.text
 
 
+@pytest.mark.parametrize(
+    ("text", "exit_code"),
+    [
+        (
+            (
+                f"{PING}invariant alive: Server.got implies up(Server)\ncheck c: only = alive expect holds\n"
+                "check crash: faults.crash.Server = 1 expect violates alive"
+            ),
+            0,
+        ),
+        (f"{PING}invariant done: crashed(Server) implies Client.sent\ncheck c: only = done expect holds", 3),
+        ("protocol P\nshared var s: set[0..2] = {0, 1}\ninvariant two: len(s) == 2", 0),
+        ("protocol P\nshared var s: set[0..2] = {0, 1}\ninvariant two: s == s", 3),
+    ],
+)
+def test_a_property_may_rest_on_the_initial_values_or_on_the_absence_of_faults(text, exit_code):
+    report = dscheck.check_text(f"{text}\n")
+    assert report.exit_code() == exit_code, report.text
+
+
 def test_a_doubt_about_a_proof_reaches_the_check_that_rests_on_it():
     protocol = "protocol Lease\nprocess P:\n    var held = true\n    var free = false\n    timer lease\n"
     protocol += "    on start: start lease\n    action release when held: held = false\n"

@@ -319,8 +319,8 @@ NEVER_REFUSED = "invariant never_refused: not Server.refused"
 def test_steps_that_only_a_forbidden_branch_causes(branches, claim, also, warnings):
     test, then, otherwise = branches
     check = check_of(REFUSAL.format(test=test, then=then, otherwise=otherwise, claim=claim, also=also))
-    assert check.met
-    assert sum(warning.kind == "doubt" for warning in check.warnings) == warnings
+    assert check.met or check.doubt
+    assert sum(warning.kind == "vacuity" for warning in check.warnings) == warnings
 
 
 COUNTER = """protocol Counter

@@ -123,7 +123,8 @@ message Ask
 process Node:
     on start:
         {start}
-    action ask when false:
+    var wants = false
+    action ask when wants:
         send Ask to self
     on Ask:
         pass

@@ -4,24 +4,25 @@ import pytest
 
 import dscheck
 
+NO_STEP = "no action or handler ever runs"
 HIDING = {
     "an action": (
         "process A:\n    var x: 0..1 = 0\n    action never when x == 1:\n        x = 0\n",
-        ["action never of A never runs"],
+        ["action never of A never runs", NO_STEP],
     ),
     "a handler": (
         (
             "message M\nprocess A:\n    var x: 0..1 = 0\n    action go when x == 1:\n        send M to self\n"
             "    on M:\n        x = 0\n"
         ),
-        ["A never handles M", "action go of A never runs"],
+        ["A never handles M", "action go of A never runs", NO_STEP],
     ),
     "a timeout": (
         (
             "process A:\n    var x: 0..1 = 0\n    timer t\n    action go when x == 1:\n        start t\n"
             "    on timeout t:\n        x = 0\n"
         ),
-        ["action go of A never runs", "timeout t never fires at A"],
+        ["action go of A never runs", "timeout t never fires at A", NO_STEP],
     ),
     "a branch": (
         (
@@ -151,6 +152,7 @@ HIDING = {
             "invariant i: ON implies A.x == 0\ninvariant j: A.x == 1 and ON implies false\n"
             "invariant k: forall b in B: b.y implies false\ninvariant l: forall a in {1, 2}: ON implies A.x == a\n"
             "progress p: ON ~> A.x == 1\nprogress q for b in B: b.y ~> false\neventually e for b in B: b.y\n"
+            "eventually on: A.x == 1\n"
         ),
         [],
     ),

@@ -28,7 +28,7 @@ from dscheck.model_checking.pipeline.sweeps.rows import (
     refused,
     too_many_rows,
 )
-from dscheck.results.sweep import SweepBoundary, SweepRow, result_text, result_word
+from dscheck.results.sweep import SweepBoundary, SweepRow, result_text, result_word, with_doubted_cells
 
 _LOWERING_LIMITS = Limits(timeout=2.0)  # An end that takes longer is left to its row.
 
@@ -163,7 +163,7 @@ def _boundary(bisection: Bisection, interval: _Interval, rows: Mapping[Place, Sw
         settings={other: value for other, value in below.settings.items() if other != key},
         below=below.settings[key],
         above=above.settings[key],
-        result_below=result_text(below, interval.name),
-        result_above=result_text(above, interval.name),
+        result_below=result_text(with_doubted_cells(below), interval.name),
+        result_above=result_text(with_doubted_cells(above), interval.name),
         stopped=interval.stopped,
     )

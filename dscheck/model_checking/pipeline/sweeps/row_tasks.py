@@ -71,7 +71,7 @@ class RowSearcher:
             with internal_errors.catching(origin.checked.source, check.plan.line):
                 if origin.block is not None:
                     return FinishedRow(evaluate_row(origin.checked, origin.block, check.options, observer, heading))
-                return FinishedRow(with_doubted_cells(_unless_never_used(decide_row(check, heading), row)))
+                return FinishedRow(_unless_never_used(decide_row(check, heading), row))
         except SpecError as error:
             row = refused(row, error)
             return FinishedRow(row.heading, row.errors)
@@ -128,7 +128,7 @@ class RowTask(Task[FinishedRow]):
             if usage.has_timed_out_sharing(self._options.limits.timeout) and could_finish_alone(usage):
                 self.place = Place.ALONE
                 return (self,)
-        self._announce(result.row)
+        self._announce(with_doubted_cells(result.row))
         return ()
 
     def fail(self, reason: str) -> None:

@@ -148,7 +148,7 @@ def _bisected(table: PlannedTable, bisection: Bisection, runner: _Runner) -> tup
 
 
 def _with_variation_warnings(runner: _Runner, planned: Sequence[PlannedRow], rows: list[SweepRow]) -> list[SweepRow]:
-    """Add the doubts that take several rows to see."""
+    """Add the doubts that take several rows to see, and apply all. A bisection goes on past a pass in doubt."""
     origin = runner.origin
     if origin.block is not None:
         return rows

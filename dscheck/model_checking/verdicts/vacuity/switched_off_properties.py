@@ -1,7 +1,9 @@
 """Marks the properties that the constants of a check switch off, and doubts a check of which nothing else is left."""
 
+import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from dscheck.base.property_kinds import Claim, Method
 from dscheck.language import syntax
@@ -9,8 +11,8 @@ from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.read_sets import read_by
-from dscheck.model_checking.model.expressions import Connective, Expression, Let, Quantified
-from dscheck.model_checking.model.lowering.context import BOOL, TRUE, negation
+from dscheck.model_checking.model.expressions import Apply, Connective, Expression, Let, Quantified
+from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, negation
 from dscheck.model_checking.model.plans import Plan
 from dscheck.model_checking.model.system import Instance, Property, Refinement, Rule, System, TimeLimit
 from dscheck.model_checking.verdicts.vacuity.case_split import value_given
@@ -44,13 +46,15 @@ def with_switched_off(
         prop.name
         for prop in system.properties
         if prop.name in held
-        and (is_plainly_off(system, prop) or (prop.name in suspects and _has_only_false_premises(switches, prop)))
+        and (
+            is_plainly_off(system, prop) or (prop.name in suspects and _has_only_false_premises(system, switches, prop))
+        )
     }
     return tuple(replace(result, switched_off=True) if result.name in off else result for result in results)
 
 
 def is_plainly_off(system: System, prop: Property) -> bool:
-    """Return whether a property is true whatever its variables are. A lemma about the constants alone is not off."""
+    """Return whether a property asserts nothing, whatever its variables are. A lemma about constants is not off."""
     if prop.claim is Claim.WITNESS or prop.method is Method.PROBABILITIES or prop.kind == "assumption":
         return False
     if prop.kind == "final" and not prop.text:
@@ -61,9 +65,9 @@ def is_plainly_off(system: System, prop: Property) -> bool:
         instances = instances_of(prop)
         if not instances:
             return 0 in system.processes.values()
-        return all(_is_instance_off(one, lambda atom: _is_true(system, negation(atom))) for one in instances)
+        return all(_is_instance_off(one, partial(_is_plainly_false, system)) for one in instances)
     formula = prop.declared or prop.condition
-    return prop.origin is None and _is_true(system, formula) and bool(read_by(system, formula))
+    return prop.origin is None and _is_plainly_false(system, negation(formula)) and bool(read_by(system, formula))
 
 
 def instances_of(prop: Property) -> tuple[Instance, ...]:
@@ -85,32 +89,42 @@ def _is_instance_off(instance: Instance, is_false: Callable[[Expression], bool])
     return is_false(instance.left) or is_false(negation(instance.right))
 
 
-def _is_true(system: System, formula: Expression) -> bool:
-    return bool(constant_truth(formula)) or value_given(system, formula, {}) is True
+def _is_plainly_false(system: System, formula: Expression) -> bool:
+    """A negation counts only if its operand asserts nothing. So `a implies up(p)` is not off where nothing crashes."""
+    if isinstance(formula, Apply) and formula.operator == "not":
+        formula = _is_asserted(system, formula.arguments[0])
+    return constant_truth(formula) is False or value_given(system, formula, {}) is False
 
 
-def _has_only_false_premises(switches: Switches, prop: Property) -> bool:
+def _has_only_false_premises(system: System, switches: Switches, prop: Property) -> bool:
     """Return whether all that a property asserts follows a left side that is switched off."""
     if instances := instances_of(prop):
         return all(_is_instance_off(one, switches.falsify) for one in instances)
     if prop.limit is not None:
         return switches.falsify(prop.condition)
-    return prop.origin is None and switches.falsify(_is_asserted(prop.declared or prop.condition))
+    return prop.origin is None and switches.falsify(_is_asserted(system, prop.declared or prop.condition))
 
 
-def _is_asserted(formula: Expression) -> Expression:
+def _is_asserted(system: System, formula: Expression) -> Expression:
     """Return the condition under which some part of a formula is evaluated that is no left side."""
     match formula:
         case Quantified("forall", name, over, body):
-            return Quantified("exists", name, over, _is_asserted(body), BOOL)
+            return Quantified("exists", name, over, _is_asserted(system, body), BOOL)
         case Let(name, value, body):
-            return Let(name, value, _is_asserted(body), BOOL)
+            return Let(name, value, _is_asserted(system, body), BOOL)
         case Connective("and", left, right):
-            return Connective("or", _is_asserted(left), _is_asserted(right), BOOL)
+            return Connective("or", _is_asserted(system, left), _is_asserted(system, right), BOOL)
         case Connective("implies", left, right):
-            return Connective("and", left, _is_asserted(right), BOOL)
+            return Connective("and", left, _is_asserted(system, right), BOOL)
+        case Connective("or", left, right):
+            return Connective("and", _is_asserted(system, left), _is_asserted(system, right), BOOL)
         case _:
-            return TRUE
+            return FALSE if constant_truth(formula) and _names_constant(system, formula) else TRUE
+
+
+def _names_constant(system: System, formula: Expression) -> bool:
+    words = re.findall(r"\w+", system.source.words(formula.span)) if formula.span else []
+    return any(word in system.settings for word in words)
 
 
 def all_switched_off(
@@ -125,6 +139,8 @@ def all_switched_off(
             text = f"the constants of this check switch off every property: {', '.join(off)}"
             yield doubt(SpecDoubt.ALL_SWITCHED_OFF, text, plan.line, remedy, off)
             return
+    if checked.scenarios and not (plan.line or checked.properties or checked.final):
+        return  # The file asks only about its scenarios, which have their own constants.
     if has_only_rules(checked, system) and not any(map(is_step, switched_on(system))):
         yield doubt(SpecDoubt.ALL_SWITCHED_OFF, "the constants of this check switch off every step", plan.line, remedy)
 

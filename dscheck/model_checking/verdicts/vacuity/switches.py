@@ -19,7 +19,7 @@ from dscheck.base.property_kinds import Claim
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.analysis.rewriting import map_effects
-from dscheck.model_checking.model.analysis.traversal import effects_in
+from dscheck.model_checking.model.analysis.traversal import conjuncts, effects_in
 from dscheck.model_checking.model.effects import Effect, Effects, ForEach, If, Note
 from dscheck.model_checking.model.expressions import Expression, Literal, Quantified
 from dscheck.model_checking.model.lowering.context import BOOL, negation
@@ -69,7 +69,7 @@ class Switches:
         left = premises.get(text)
         if left is None:
             return False
-        if prop.claim is Claim.LIVENESS and not prop.instances:
+        if prop.claim is Claim.LIVENESS and all(self._is_out_of_range(one.left) for one in prop.instances):
             return 0 in self._system.processes.values()
         return self.falsify(left)
 
@@ -122,6 +122,11 @@ class Switches:
             and is_always_true(self._system, never, fewer)
             and not is_always_true(self._system, never, every)
         )
+
+    def _is_out_of_range(self, left: Expression) -> bool:
+        """Return whether the generated test fails that the parameters of an instance are in their sets."""
+        generated = (part for part in conjuncts(left) if part.span is None and constant_truth(part) is None)
+        return any(value_given(self._system, part, {}) is False for part in generated)
 
     def _is_declared(self, variable: str) -> bool:
         return self._system.variable(variable).role in {"variable", "shared"}
