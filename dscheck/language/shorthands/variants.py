@@ -98,7 +98,7 @@ def _joined_hook(node: syntax.Variants, hooks: dict[int, syntax.Hook]) -> syntax
     """Return one hook that runs that of the chosen branch."""
     first = hooks[min(hooks)]
     span = first.span.to(hooks[max(hooks)].span)
-    branches = []
+    branches: list[tuple[syntax.Expression, syntax.Block]] = []
     for position, (condition, _) in enumerate(node.branches[: max(hooks) + 1]):
         body = hooks[position].body if position in hooks else (syntax.Pass(span=condition.span),)
         branches.append((copied(condition), body))
