@@ -69,6 +69,14 @@ def test_a_doubt_does_not_hide_a_violation(spec):
     dscheck.assert_violates(spec, "small", engine="reference")
 
 
+def test_an_assertion_whose_properties_are_all_switched_off_fails(spec):
+    spec.write_text(f"{COUNTER}const ON = false\ninvariant optional: ON implies P.x <= LIMIT\n", "utf-8")
+    dscheck.assert_holds(spec, engine="reference")
+    dscheck.assert_holds(spec, "optional", engine="reference", ON=True)
+    with pytest.raises(AssertionError, match="optional"):
+        dscheck.assert_holds(spec, "optional", engine="reference")
+
+
 @pytest.mark.parametrize("assertion", [dscheck.assert_rules, dscheck.assert_accepted, dscheck.assert_conforms])
 def test_a_doubt_about_a_log_fails_the_assertion_unless_it_is_assumed(spec, assertion):
     spec.write_text(RULES, "utf-8")

@@ -26,8 +26,10 @@ final: x == 3
 check all: expect holds
 check more: only = {{small}} expect holds
 """
-# The antecedent is never true, so this passes vacuously.
-VACUOUS = SPEC.format(bound=4) + "\ninvariant empty: x == 3 and x == 2 implies x == 0\n"
+# The action never runs, so this passes with a warning.
+DEAD_STEP = SPEC.format(bound=4).replace(
+    "process P:\n", "process P:\n    action empty when x == 3 and x == 2:\n        x = 0\n"
+)
 
 
 @pytest.fixture
@@ -70,14 +72,14 @@ def test_paths_setting_restricts_collection(spec, run, pytester):
 
 @pytest.mark.parametrize("entry", ["./models", "models/", "models/../models", "mod*", "ROOT/models", "."])
 def test_equivalent_forms_of_a_path_select_the_same_files(pytester, run, entry):
-    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir("models") / "steps.dsc").write_text(DEAD_STEP)
     pytester.makeini(f"[pytest]\ndscheck_paths = {entry.replace('ROOT', pytester.path.as_posix())}")
     run("--collect-only", "-q").stdout.fnmatch_lines(["models/steps.dsc::all"])
 
 
 @pytest.mark.parametrize("entry", ["modles", "models/*.dcs", "empty", "models/steps"])
 def test_a_path_that_matches_nothing_is_a_usage_error(pytester, run, entry):
-    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir("models") / "steps.dsc").write_text(DEAD_STEP)
     pytester.mkdir("empty")
     pytester.makeini(f"[pytest]\ndscheck_paths = models {entry}")
     result = run()
@@ -87,7 +89,7 @@ def test_a_path_that_matches_nothing_is_a_usage_error(pytester, run, entry):
 
 @pytest.mark.parametrize(("folder", "setting"), [("build", ""), ("models", "testpaths = tests")])
 def test_a_path_that_pytest_does_not_search_is_an_error(pytester, run, folder, setting):
-    (pytester.mkdir(folder) / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir(folder) / "steps.dsc").write_text(DEAD_STEP)
     (pytester.mkdir("tests") / "test_other.py").write_text("def test_other(): pass")
     pytester.makeini(f"[pytest]\ndscheck_paths = {folder}\n{setting}")
     result = run()
@@ -101,8 +103,8 @@ def test_a_path_that_pytest_does_not_search_is_an_error(pytester, run, folder, s
 
 @pytest.mark.parametrize("arguments", [(), (".",)])
 def test_uncollected_files_of_a_path_are_named(pytester, run, arguments):
-    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
-    (pytester.mkdir("models/build") / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir("models") / "steps.dsc").write_text(DEAD_STEP)
+    (pytester.mkdir("models/build") / "steps.dsc").write_text(DEAD_STEP)
     pytester.makeini("[pytest]\ndscheck_paths = models")
     result = run("--collect-only", *arguments)
     assert result.ret == pytest.ExitCode.OK
@@ -110,7 +112,7 @@ def test_uncollected_files_of_a_path_are_named(pytester, run, arguments):
 
 
 def test_strict(pytester, run):
-    (pytester.path / "steps.dsc").write_text(VACUOUS)
+    (pytester.path / "steps.dsc").write_text(DEAD_STEP)
     run("-p", "no:cacheprovider").assert_outcomes(passed=2)
     result = run("-p", "no:cacheprovider", "--dscheck-strict", "-k", "all")
     result.assert_outcomes(failed=1, deselected=1)
@@ -350,8 +352,8 @@ def test_the_cache_key_covers_the_shipped_mappings():
 
 @pytest.mark.parametrize(("entry", "count"), [("models/**/*.dsc", 2), ("**/models/**/steps.dsc", 2), ("*/old/**/*", 1)])
 def test_two_stars_match_any_number_of_folders(pytester, run, entry, count):
-    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
-    (pytester.mkdir("models/old") / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir("models") / "steps.dsc").write_text(DEAD_STEP)
+    (pytester.mkdir("models/old") / "steps.dsc").write_text(DEAD_STEP)
     pytester.makeini(f"[pytest]\ndscheck_paths = {entry}")
     assert run("--collect-only", "-q").stdout.str().count("steps.dsc::all") == count
 
@@ -368,7 +370,7 @@ def test_trace_or_sidecar_with_a_capital_extension_is_checked_once(pytester, run
 
 
 def test_spec_with_a_capital_extension_is_found(pytester, run):
-    (folder := pytester.mkdir("models")).joinpath("STEPS.DSC").write_text(VACUOUS)
-    (folder / "steps2.dsc").write_text(VACUOUS)
+    (folder := pytester.mkdir("models")).joinpath("STEPS.DSC").write_text(DEAD_STEP)
+    (folder / "steps2.dsc").write_text(DEAD_STEP)
     run("--collect-only", "-q").stdout.fnmatch_lines(["models/STEPS.DSC::all"])
     assert len(dscheck.check(folder).files) == 2

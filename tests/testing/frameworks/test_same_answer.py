@@ -57,7 +57,7 @@ final: P.x > 0
 """
 VACUOUS = COUNTER + "invariant late: P.x == 7 implies P.x > HALF\n"
 DEAD_STEP = COUNTER.replace("invariant", "    action reset when x == 7:\n        x = 0\ninvariant")
-COUNTER += "invariant large: LIMIT >= HALF or P.x == 0\n"
+COUNTER += "invariant large: P.x <= LIMIT * HALF\n"
 TRIP = """timing trip:
     param wait = 30 in [0, 100]
     at sent
@@ -106,7 +106,7 @@ TABLE = {
     "unknown property": spec(COUNTER, "invalid", name="smal"),
     "no deadlock": spec(COUNTER, "pass", name="deadlock", constants={"LIMIT": 3}),
     "named deadlock": spec(COUNTER, "fail", name="deadlock", constants={"LIMIT": 0}),
-    "property beside a deadlock": spec(COUNTER, "pass", name="small", constants={"LIMIT": 0}, assertion="fails"),
+    "property beside a deadlock": spec(COUNTER.replace("P.x > 0", "false"), "pass", name="small", assertion="fails"),
     "runtime error": spec(COUNTER.replace("0..99", "0..1"), "fail", name="range"),
     "expected violation": spec(
         COUNTER.replace("LIMIT = 2", "LIMIT = 3") + "check bug expect violates small\n", "pass", assertion="fails"
