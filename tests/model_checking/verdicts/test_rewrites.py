@@ -260,6 +260,17 @@ def test_without_a_saving_the_largest_variables_are_named(monkeypatch):
 
 
 @pytest.mark.second_tier
+def test_ctrl_c_leaves_the_advice_that_needs_no_search(monkeypatch):
+    def interrupt(_progress):
+        monkeypatch.setattr("dscheck.base.interruption._is_interrupted", True)
+        raise KeyboardInterrupt
+
+    (check,) = check_text(RETRY, CheckOptions(engine="reference"), observer=interrupt).checks
+    assert check.interrupted
+    assert "--search guided" in check.notes[-1]
+
+
+@pytest.mark.second_tier
 def test_a_note_lists_only_the_first_of_many_messages():
     kinds = [f"Vote{number}" for number in range(20)]
     declarations = "".join(f"message {kind}\n" for kind in kinds)

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from dscheck.base.diagnostics import SpecError
+from dscheck.base.interruption import is_interrupted
 from dscheck.base.limits import Deadline, SearchEnd, for_at_most
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.base.record import record
@@ -59,7 +60,7 @@ class Savings:
     def of(self, change: Bounds) -> Saving | None:
         """Return what a change saves. None if it is invalid, adds a violation, or is not shown to save much in time."""
         saving = None
-        if self._cpu.left:
+        if self._cpu.left and not is_interrupted():  # After Ctrl-C, every search stops immediately.
             with suppress(SpecError), for_at_most(self._cpu.left):
                 saving = self._measure(change)
         return saving
