@@ -13,6 +13,8 @@ from dscheck.base.record import record
 from dscheck.cli.console import os_error_text, write_stdout
 
 _ROTATION = r"(?:[.-][\d_-]+|\.(?:gz|bz2|xz|zst))+$"  # as in app.log.1 and app.log-20250314.gz
+_NO_LOGS = (".dsc", ".toml", ".map", ".py")
+_USUAL_OUTPUTS = (".txt", ".json", ".jsonl", ".xml", ".html", ".svg", ".sarif", ".map")
 
 
 @record
@@ -78,11 +80,20 @@ class OutputFile:
             raise click.UsageError(f"cannot write to {self.path.name}: it is a spec; choose another file for -o")
         suffixes = _suffixes(self.path)
         similar = next((file for file in files if suffixes & (_suffixes(file) | _suffixes(file.resolve()))), None)
-        if similar is None or not self.path.stat().st_size:
+        if not (similar or self._may_begin_glob(files)) or not self.path.stat().st_size:
             return
         if not (is_report(self.path) or (self.is_conversion and is_conversion(self.path))):
-            problem = f"it has the suffix of the input {similar.name}, and is no earlier output of this command"
+            likeness = f"has the suffix of the input {similar.name}" if similar else "lies among the inputs"
+            problem = f"it {likeness}, and is no earlier output of this command"
             raise click.UsageError(f"cannot write to {self.path.name}: {problem}; name a file after -o, or delete it")
+
+    def _may_begin_glob(self, files: Iterable[Path]) -> bool:
+        """Return whether `logs/*` or `log.*` would list this file, and then logs among `files`."""
+        logs = (file.resolve() for file in files if file.suffix not in _NO_LOGS)
+        names = [log.name.casefold() for log in logs if log.parent == self.path.parent]
+        if len(names) == 1 and self.path.suffix.lower() in _USUAL_OUTPUTS:  # as in `verify run.log -o out.txt`
+            return False
+        return bool(names) and self.path.name.casefold() < min(names)
 
     def write(self, text: str) -> None:
         """Write the text and move it to its destination.

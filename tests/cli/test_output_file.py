@@ -36,6 +36,8 @@ def write(*names):
         ("n1", "n2"),
         ("app.log", "app.log.1"),
         ("app.log", "app.log-20250314.gz"),
+        ("client.out", "n1.log"),
+        ("log.n1", "log.n2"),
         ("n1.log", "more/n2.log"),
     ],
 )
@@ -45,6 +47,11 @@ def test_first_file_of_a_glob_is_not_replaced(dscheck, command, first, second):
     assert (code, Path(first).read_text("utf-8")) == (2, LOG)
 
 
+def test_text_file_that_begins_a_glob_is_not_replaced(dscheck):
+    write("client.txt", "n1.log", "n2.log")
+    assert dscheck("verify", "-o", "client.txt", "n1.log", "n2.log")[0] == 2
+
+
 def test_saved_report_is_not_written_over_another_json_file(dscheck):
     write("n1.log", "a.json")
     dscheck("verify", "n1.log", "-o", "b.json")
@@ -52,7 +59,7 @@ def test_saved_report_is_not_written_over_another_json_file(dscheck):
     assert Path("a.json").read_text("utf-8") == LOG
 
 
-@pytest.mark.parametrize(("name", "text"), [("old.log", ""), ("old.txt", "notes\n")])
+@pytest.mark.parametrize(("name", "text"), [("old.log", ""), ("a.txt", "notes\n"), ("old.out", "notes\n")])
 def test_empty_file_or_one_with_another_suffix_is_replaced(dscheck, name, text):
     write("n1.log")
     Path(name).write_text(text, "utf-8")
