@@ -1,4 +1,4 @@
-"""Generate the reference pages for commands, error codes, doubts and the Python API, and the two lists of the example specs.
+"""Generate the reference pages for commands, error codes, doubts and the Python API, and the lists of example specs.
 
 Run `python docs/make_reference.py` after changing help text, an error page, a public docstring, a doubt, the title of a
 spec or course/catalogue.toml.
@@ -61,8 +61,8 @@ def error_page() -> str:
 def doubt_page() -> str:
     """Return the doubts about logs, each with the statement that settles it."""
     introduction = (
-        "Each of these [doubts](log-verdicts.md#doubts) makes an accepted log unknown, until you state the fact in the\n"
-        "second column. The report shows the statement with the keys of your log. `--assume` takes every name."
+        "Each of these [doubts](log-verdicts.md#doubts) makes an accepted log unknown, until you state the fact in\n"
+        "the second column. The report shows the statement with the keys of your log. `--assume` takes every name."
     )
     rows = ["| Name | The acceptance stands if | Statement |", "|---|---|---|"]
     rows += (f"| `{name.text}` | {name.fact} | `{name.statement}` |" for name in DoubtName)

@@ -131,6 +131,16 @@ def test_text_around_a_secret_stays(text):
     assert masked(text, VerifyOptions()) == text.replace("hunter2", "***")
 
 
+@pytest.mark.parametrize(
+    "ending", ["Authorization: Bearer hunter{}ab", 'password="my hunter{}"', '{{"Authorization": "Basic hunter{}=="}}']
+)
+@pytest.mark.parametrize("order", [OVERLAP, sorted(OVERLAP)], ids=["overlap", "healthy"])
+def test_skipped_value_that_is_part_of_a_secret_is_not_listed(ending, order):
+    lines = (f"2025-03-14 10:00:0{at} {node} {verb} {ending.format(node)}\n" for at, (node, verb) in enumerate(order))
+    for form, text in outputs(verified("".join(lines), words=LOCK)):
+        assert_no_secret(text, form)
+
+
 def test_doubt_keeps_its_attributes():
     doubt = masked(Doubt(Cause.AMBIGUOUS, "It has password=hunter2 in it.", "Fix it."), VerifyOptions())
     assert (doubt.cause, doubt.problem) == (Cause.AMBIGUOUS, "It has password=*** in it.")

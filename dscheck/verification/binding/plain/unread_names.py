@@ -1,7 +1,7 @@
 """What an event name outside the vocabulary may mean, judging by its words.
 
-Searching a name for words is too unreliable to read an event by it. Here it can only make a verdict unknown, add a
-warning, or choose the option to suggest. So these tables err on the side of doubt.
+Searching a name for words is too unreliable to read an event by it. Here it can only make a verdict unknown,
+or choose the option to suggest. So these tables err on the side of doubt.
 """
 
 from collections.abc import Iterable

@@ -16,7 +16,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, advised
 from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import ShownLine, Unreadable
-from dscheck.verification.explaining.masking.forms import MASK, may_have_secret, secrets_in
+from dscheck.traces.wording.secrets import MASK, may_have_secret, secrets_in
 
 if TYPE_CHECKING:
     from dscheck.verification.explaining.masking.texts import Masker

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from dscheck.base.source import contents_with_references
 from dscheck.traces.options import VerifyOptions
-from dscheck.verification.explaining.masking.forms import Secret
+from dscheck.traces.wording.secrets import Secret
 
 _IDENTIFIER = r"[^\W\d]\w*"
 _LITERALS = ("true", "false", "none")

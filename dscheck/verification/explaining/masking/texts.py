@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.verification.explaining.masking.forms import CUT, MASK, Secret, secrets_in
+from dscheck.traces.wording.secrets import CUT, MASK, Secret, secrets_in
 from dscheck.verification.explaining.masking.statements import Statements
 
 _MIN_LENGTH = 4  # A shorter value occurs by chance, so it is masked only where its form shows that it is a secret.
