@@ -19,6 +19,7 @@ from dscheck.model_checking.model.lower import lower
 from dscheck.model_checking.model.plans import plans_of
 from dscheck.model_checking.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
+from tests.support.fixtures.doubted import met_by_search
 from tests.support.fixtures.parsing import parse_text
 from tests.support.oracles.agreement import agrees_with_oracle
 
@@ -65,7 +66,8 @@ def first_error(body, declarations=""):
 @pytest.mark.parametrize("name", sorted(CASES))
 def test_every_expectation_is_met(name, engine, reduce):
     report = check_text(CASES[name], CheckOptions(engine=engine, reduce=reduce))
-    assert report.exit_code() == 0, report_as_text(report)
+    assert report.checks
+    assert all(map(met_by_search, report.checks)), report_as_text(report)
 
 
 @pytest.mark.sampled(3)

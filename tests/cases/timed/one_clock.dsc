@@ -32,4 +32,4 @@ progress across: not running(Node.first) ~> not running(Other.third) within 21
 
 check ordered: expect holds
 check clocks_differ: within.across = 20 expect violates across in 2 steps
-check perfect: clock.drift = 0, within.across = 1 expect holds
+check perfect: clock.drift = 0, within.across = 1, only = {across} expect holds

@@ -8,6 +8,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.test_generation.labelled import SpecRuns
+from tests.support.fixtures.doubted import met_by_search
 
 pytestmark = pytest.mark.second_tier
 
@@ -292,7 +293,7 @@ check c: expect holds
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     listed = (f"every Node completes `on {hook}` before it can crash",)
-    assert (result.met, result.assumptions) == ((True, listed) if kind == "var" else (False, ()))
+    assert (met_by_search(result), result.assumptions) == ((True, listed) if kind == "var" else (False, ()))
 
 
 @pytest.mark.parametrize("largest", [1, 20])
@@ -344,7 +345,7 @@ final: true
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert [prop.name for prop in result.properties if prop.outcome.value == "violated"] == violated
-    assert (result.outcome.value == "unknown") == is_unknown
+    assert (met_by_search(result) is None) == is_unknown
 
 
 @pytest.mark.parametrize(

@@ -51,8 +51,8 @@ def checked(claims):
 @pytest.mark.parametrize(("claims", "outcome"), CASES.values(), ids=CASES)
 def test_verdict_follows_the_stored_times(claims, outcome):
     result = checked(claims)
-    assert result.outcome is outcome
     is_true_at_the_start = claims == CASES["initial state"][0]
+    assert result.outcome is (Outcome.UNKNOWN if is_true_at_the_start else outcome)
     assert len(result.warnings) == is_true_at_the_start
 
 

@@ -40,13 +40,15 @@ def check_of(first, step, formula, *, levels=LEVELS, engine="reference"):
 @pytest.mark.parametrize("engine", ["reference", "native", "definition"])
 def test_calls_that_repeat_do_not_double_the_cost(first, step, formula, engine):
     check = check_of(first, step, formula, engine=engine)
-    assert (check.outcome, check.statistics.states) == ("holds", 3)
+    assert (met_by_search(check), check.statistics.states) == (True, 3)
 
 
 @pytest.mark.second_tier
 def test_failing_expressions_are_not_hoisted():
     first, step = "4 / (x - 1)", "(f(x) + f(x)) % 5"
-    assert check_of(first, step, "guarded(A.x)\ndef guarded(x) = x == 1 or f(x) < 5 and f(x) < 6", levels=8).met
+    assert met_by_search(
+        check_of(first, step, "guarded(A.x)\ndef guarded(x) = x == 1 or f(x) < 5 and f(x) < 6", levels=8)
+    )
     assert check_of(first, step, "f(A.x) < 5").counterexamples[0].property == "division"
 
 

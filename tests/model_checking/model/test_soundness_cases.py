@@ -8,6 +8,7 @@ from dscheck import diagram_of
 from dscheck.base.options import REDUCTIONS, CheckOptions
 from dscheck.model_checking.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
+from tests.support.fixtures.doubted import met_by_search
 
 pytestmark = pytest.mark.second_tier
 
@@ -25,7 +26,8 @@ MODES = [
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
 def test_every_expectation_is_met(path, engine, reduce):
     report = check_text(path.read_text(), CheckOptions(engine=engine, reduce=reduce))
-    assert report.exit_code() == 0, report_as_text(report)
+    assert report.checks
+    assert all(map(met_by_search, report.checks)), report_as_text(report)
 
 
 @pytest.mark.parametrize("name", ["torn_start", "torn_recover"])

@@ -209,6 +209,7 @@ def test_a_violation_stands_whatever_is_in_doubt(more, exit_code):
         (f"{PING}invariant done: crashed(Server) implies Client.sent\ncheck c: only = done expect holds", 3),
         ("protocol P\nshared var s: set[0..2] = {0, 1}\ninvariant two: len(s) == 2", 0),
         ("protocol P\nshared var s: set[0..2] = {0, 1}\ninvariant two: s == s", 3),
+        (f"{PING}process Spare[0]:\n    var idle = true\nfaults:\n    crash up to 1 of Spare", 0),
     ],
 )
 def test_a_property_may_rest_on_the_initial_values_or_on_the_absence_of_faults(text, exit_code):

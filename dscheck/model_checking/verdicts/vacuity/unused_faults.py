@@ -83,6 +83,9 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
             continue
         name, _, process = fault.partition(".")
         setting = _Setting(checked, plan, system, fired, name, process, fault not in exploration.unseen_faults)
+        affected = plan.configuration.cut_of if name in {"cut", "heal"} else process
+        if affected and system.processes.get(affected) == 0:
+            continue  # The constants leave nobody whom it could affect.
         is_limited = fault != "total" and (fault, plan.configuration.duplicate) != ("duplicate", None)
         if plan.configuration.total == 0 and is_limited:
             reason, blocker = "faults.total is 0", "total"
