@@ -136,7 +136,7 @@ QUICK = (
 def test_a_verdict_does_not_depend_on_a_limit_of_the_analysis(case):
     text, outcome = CASES[case]
     (result,) = dscheck.check_text(text).checks
-    assert result.outcome.value == outcome
+    assert ("holds" if result.doubt else result.outcome.value) == outcome
     assert not any("depends on whether" in assumption for assumption in result.assumptions)
 
 

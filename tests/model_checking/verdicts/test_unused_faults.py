@@ -104,7 +104,8 @@ check c: {settings}, network.loss = 1, network.duplicate = 1 expect holds
     ],
 )
 def test_only_the_messages_that_a_fault_can_hit_count_as_its_use(start, settings, unused):
-    (result,) = dscheck.check_text(TRAFFIC.format(start=start, settings=settings), engine="definition").checks
+    text = TRAFFIC.format(start=start, settings=settings).replace("when OLD", "when heard != heard")
+    (result,) = dscheck.check_text(text, engine="definition").checks
     assert [one.text.partition(" is never used")[0] for one in result.warnings if "never used" in one.text] == unused
 
 

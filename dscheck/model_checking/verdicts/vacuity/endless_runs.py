@@ -5,9 +5,10 @@ and `final: Client.done` holds although the client may never be done. Likewise, 
 *premise* `A` is false in every end.
 
 The main search lists the premises that were never true in `Exploration.unexercised`, and "a run ends" counts as one.
-Two functions remove false alarms from that list, each by a further search:
+Three functions remove false alarms from that list, each by a further search:
 
 - `with_timed_ends`: runs do end, but only by waiting until a guard on the time has become false.
+- `with_ends_after_crashes`: runs do end, but only after a crash. That leaves a warning.
 - `with_excluded_ends`: the premise is false in every end because `final:` is meant to forbid such ends.
 
 Two others report:
@@ -26,7 +27,7 @@ from dscheck.model_checking.engines.interpreter import InterpreterStepper
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.model.lower import lower
-from dscheck.model_checking.model.lowering.context import TRUE, negation
+from dscheck.model_checking.model.lowering.context import FALSE, TRUE, negation
 from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.search.queries import DEADLOCK
@@ -44,7 +45,7 @@ from dscheck.model_checking.verdicts.vacuity.implicit_premises import (
 from dscheck.model_checking.verdicts.vacuity.switches import Switches
 from dscheck.model_checking.verdicts.vacuity.triggers import trigger_of, unchecked_endless_timers
 from dscheck.results.spec_doubts import SpecDoubt
-from dscheck.results.verdict import Caution, Outcome, doubt
+from dscheck.results.verdict import Caution, Outcome, as_warning, doubt
 
 _NO_END = (DEADLOCK, RUN_ENDS)  # is in `Exploration.unexercised` if the search has found no end
 _MAX_TIMERS = 2
@@ -77,6 +78,24 @@ def with_timed_ends(check: RunningCheck, exploration: Exploration) -> Exploratio
         claim = "no run ends, so that `final:` is never evaluated"
         exploration = with_possible_vacuity(exploration, claim, system.source.line_of(final.span))
     return replace(exploration, unexercised=tuple(key for key in exploration.unexercised if key != _NO_END))
+
+
+def with_ends_after_crashes(check: RunningCheck, exploration: Exploration) -> Exploration:
+    """Only warn if runs end after a crash alone, since `final:` is then examined, unless it exempts such ends."""
+    system = check.system
+    final = _final_of(system)
+    if final is None or _NO_END not in exploration.unexercised or dict(final.antecedents)[RUN_ENDS] == TRUE:
+        return exploration
+    if final.declared is not None or speaks_of_crashes(system, final.condition):
+        return exploration
+    no_end = replace(system, properties=(replace(final, condition=FALSE, antecedents=()),))
+    if check.inquire(no_end, DEADLOCK).outcomes[DEADLOCK] is not Outcome.VIOLATED:
+        return exploration
+    return replace(
+        exploration,
+        unexercised=tuple(key for key in exploration.unexercised if key != _NO_END),
+        possible_vacuity=(*exploration.possible_vacuity, *map(as_warning, final_cautions(system, exploration))),
+    )
 
 
 def with_excluded_ends(check: RunningCheck, exploration: Exploration) -> Exploration:

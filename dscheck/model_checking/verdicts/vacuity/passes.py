@@ -8,7 +8,11 @@ from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.verdicts.expectations import is_vacuity_due
 from dscheck.model_checking.verdicts.running_check import RunningCheck
-from dscheck.model_checking.verdicts.vacuity.endless_runs import with_excluded_ends, with_timed_ends
+from dscheck.model_checking.verdicts.vacuity.endless_runs import (
+    with_ends_after_crashes,
+    with_excluded_ends,
+    with_timed_ends,
+)
 from dscheck.model_checking.verdicts.vacuity.follow_up_searches import (
     with_closest_counts,
     with_hidden_branches,
@@ -43,6 +47,7 @@ _AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
     with_goals_already_true,
     with_timed_ends,
     with_excluded_ends,
+    with_ends_after_crashes,
     with_unseen_faults,
     with_hidden_branches,
 )

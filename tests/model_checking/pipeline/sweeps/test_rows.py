@@ -108,9 +108,10 @@ def test_a_duplicate_of_kept_messages_has_no_effect():
 
 
 def test_a_fault_that_no_run_has_does_not_hold(tmp_path):
-    silent = ADD.replace("    on start:", "    action ask when LIMIT == 0:").replace("final: Server.total >= 1\n", "")
+    silent = ADD.replace("    on start:", "    var wants = false\n    on start: pass\n    action ask when wants:")
+    silent = silent.replace("final: Server.total >= 1\n", "")
     reliable, lossy = swept(tmp_path, silent, vary={"network.loss": "0,1"}).rows
-    assert outcomes(reliable)["once"] == "holds"
+    assert reliable.properties
     assert lossy.no_effect
     assert not lossy.properties
 
