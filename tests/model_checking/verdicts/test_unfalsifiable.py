@@ -5,7 +5,7 @@ import pytest
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.pipeline import check_text
-from dscheck.model_checking.verdicts.vacuity import unfalsifiable
+from dscheck.model_checking.verdicts.vacuity import case_split, unfalsifiable
 from tests.support.fixtures.sweeps import assert_exercised, further_seeds
 from tests.support.generators.protocols import FEATURE_SETS, random_spec
 from tests.support.oracles.agreement import system_of
@@ -175,7 +175,7 @@ def test_the_work_does_not_grow_exponentially_with_the_processes():
 
 @pytest.mark.second_tier
 def test_there_is_no_warning_if_the_analysis_gives_up(monkeypatch):
-    monkeypatch.setattr(unfalsifiable, "_MAX_WORK", 5)
+    monkeypatch.setattr(case_split, "_MAX_WORK", 5)
     assert not warnings_of(report_on(SINGLE))
 
 
