@@ -24,6 +24,13 @@ from dscheck.traces.finding_kinds import FindingKind
 R_co = TypeVar("R_co", covariant=True)  # another reading of a log, in the form that its check takes, such as a trace
 GUESS = "guess"  # in the data of a finding that `settle` has made unknown, the topic of the guess
 VERDICTS = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
+# the kinds of the violations that are unknown because missing lines may explain them
+_UNLESS_GAPS = (
+    FindingKind.GAPS,
+    FindingKind.UNFINISHED_SECTION,
+    FindingKind.OVERLAP_POSSIBLE,
+    FindingKind.TWO_LEADERS_OF_A_TERM,
+)
 
 
 class GuessTopic(StrEnum):
@@ -119,6 +126,8 @@ def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Altern
         return False
     if other.outcome in VERDICTS:
         return other.outcome is not verdict.outcome
+    if verdict.outcome is TraceOutcome.ACCEPTED and other.cause is Cause.INCOMPLETE and other.kind in _UNLESS_GAPS:
+        return True  # That lines may be missing must not strengthen the verdict.
     has_nothing_to_compare = other.cause is Cause.VACUOUS or other.outcome is TraceOutcome.NOT_ASKED
     if has_nothing_to_compare and verdict.outcome is TraceOutcome.ACCEPTED:
         return False  # Such a reading has no violation either.

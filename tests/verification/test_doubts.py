@@ -71,6 +71,12 @@ def test_printed_statements_settle_the_doubt(case, verified):
         assert verified(case, "doubted", case["violating"])[0] == 1
 
 
+@pytest.mark.parametrize("name", [name for name in CASES if name.startswith("locks-")])
+def test_gaps_settle_no_doubt_about_holders(name, verified):
+    assert verified(CASES[name], "doubted", "--gaps")[0] == 3
+    assert not doubts_in(verified(CASES[name], "healthy", "--gaps")[1])
+
+
 def test_each_doubt_has_a_case():
     assert {case["doubt"] for case in CASES.values()} == set(DOUBT_NAMES)
 
