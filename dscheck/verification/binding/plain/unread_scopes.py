@@ -50,10 +50,11 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
     read = topic.sources["entry"]
     is_captured = any(column.key == stated_key("entry") for column in read)
     stated = binding.options.fields.get("entry", "")
-    is_whole = stated == "entry" or not _DIGESTS.isdisjoint(words_in(stated)[-1:])  # `cmd` may be just `SET`.
-    if is_captured or is_whole or stated == "null":
+    if is_captured or stated in ("entry", "null"):
         return
     keys = [key for key in varying_keys(binding.recognition, ()) if _may_hold_entry(key)]
+    if _is_digest(stated):  # It covers the command, whereas `cmd` may be just `SET`. But it need not cover the state.
+        keys = list(filter(_is_digest, keys))
     for key in keys[:_MAX_ENTRY_KEYS]:
         suggestion = Suggestion(f"`{key}` is the entry", fields={"entry": key})
         problem = f"The nodes differ in `{key}`, which is not compared."
@@ -64,6 +65,10 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
             yield checked(problem, suggestion, remedy, name=DoubtName.UNCOMPARED_KEY)
         else:
             yield checked(problem, suggestion, "If it is not the entry, pass --field entry=null.")
+
+
+def _is_digest(key: str) -> bool:
+    return not _DIGESTS.isdisjoint(words_in(key)[-1:])
 
 
 def _may_hold_entry(key: str) -> bool:
