@@ -13,8 +13,9 @@ A wrong change is a violation, unless something that was not logged explains it:
 - A send, if the receive has no id and the own entries of its sender have a gap. If it has heard of an event that has
   no line, it is not compared. Otherwise, or if that line is of an unknown kind, it raises a doubt.
 
-The rule says nothing at the first event of a node, across a restart, or where the own entry stands still. Nor does it
-apply to the messages of a node that logs a send before its tick, since these carry more than its lines show.
+The rule says nothing across a restart, or where the own entry stands still. Nor does it apply to the messages of a node
+that logs a send before its tick, since these carry more than its lines show. A receive with which a node begins to
+count is compared too. It only raises a doubt, since the node may have inherited a vector from its creator.
 Where a scheme of `standing_clocks` is assumed, it does compare the receives that stand still, but only doubts them.
 
 No clock may go back, and no receive may be behind its send: `clock_condition` must have checked that.
@@ -38,7 +39,8 @@ from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.finding import Fault, Omission
 from dscheck.traces.finding_kinds import FindingKind
 
-_RESTART = lazy_pattern(r"(?i)crash|restart|reboot|recover|restor|rejoin|\A(?:start(?:ed|ing|_?up)?|boot|init)\Z")
+_RECOVERY = lazy_pattern(r"(?i)crash|restart|reboot|recover|restor|rejoin")
+_START = lazy_pattern(r"(?i)start(?:ed|ing|_?up)?|boot|init")
 _LOG_RECEIVES = "If all messages are logged, the clock is wrong. If not, log the others too, or pass --gaps."
 _COPY_OR_DECLARE = (
     "The sender has that vector later, so it may have sent its clock without copying it. "
@@ -83,6 +85,8 @@ class _Merges:
         self._raised = table.growth.copy()
         self._raised[np.arange(len(self._entry)), self._entry] = False
         self._learns = self._raised.any(axis=1) & table.must_tick & _follows_directly(table)
+        self._before = np.where(table.previous[:, None] >= 0, table.values[table.previous], 0)
+        self._is_opening = self._raised.any(axis=1) & ~self._learns & _opening_receives(table)
         self._nearest = np.full(len(self._entry), -1)  # for each receive, the send that explains most of its clock
         self._has_id = np.zeros(len(self._entry), bool)
         self._seems_shared = np.zeros(len(self._entry), bool)  # the receives that a later vector of the sender explains
@@ -95,7 +99,12 @@ class _Merges:
         jumps = table.counts - table.counts[table.previous] > 1
         wrong = applies & ~table.is_receive
         silent = self._merges_logged_vectors(wrong & ~jumps)
-        wrong_receives, may_be_unread, uncompared = self._compared_receives(applies & table.is_receive)
+        wrong_receives, may_be_unread, uncompared = self._compared_receives(
+            (applies & table.is_receive) | self._is_opening
+        )
+        wrong_openings = wrong_receives & self._is_opening
+        wrong_receives &= ~self._is_opening
+        uncompared &= ~self._is_opening
         merging = self._merges_logged_vectors(wrong_receives & ~jumps)
         has_silent_receives = silent.any() or header_value(table.trace.header, "ticks") == "some"
         silent |= merging if has_silent_receives else merging & ~self._seems_shared
@@ -104,6 +113,7 @@ class _Merges:
         if certain.any():
             return MergeResult(self._fault(certain, may_be_silent=bool(merging[certain].all())))
         uncompared |= self._learns & table.is_receive & ~applies
+        wrong |= wrong_openings
         doubt = self._doubt(wrong) if wrong.any() and not table.trace.header.gaps else None
         return MergeResult(None, doubt, int(uncompared.sum()))
 
@@ -164,7 +174,7 @@ class _Merges:
 
     def _is_merge(self, receives: Numbers, sends: Numbers) -> Marks:
         table = self._table
-        equal = table.values[receives] == np.maximum(table.values[table.previous[receives]], table.values[sends])
+        equal = table.values[receives] == np.maximum(self._before[receives], table.values[sends])
         equal[np.arange(len(receives)), self._entry[receives]] = True
         return np.asarray(equal.all(axis=1))
 
@@ -203,7 +213,7 @@ class _Merges:
         """Describe a wrong change, and return the events that show it."""
         table = self._table
         previous, send = int(table.previous[event]), int(self._nearest[event])
-        head = f"{table.at_clock(event)}, after {table.cited(previous)}"
+        head = table.at_clock(event) + (f", after {table.cited(previous)}" if previous >= 0 else "")
         if not table.is_receive[event]:
             return f"{head}, but only a receive may change the entries of other nodes", (event, previous)
         if self._has_id[event]:
@@ -228,10 +238,24 @@ class _Merges:
         )
 
 
+def _opening_receives(table: ClockTable) -> Marks:
+    """Return the receives that have the count 1, or that directly follow the first clock of their node."""
+    is_first = table.previous < 0
+    is_next = table.counts == np.where(is_first, 0, table.counts[table.previous]) + 1
+    recovers: Marks = table.events.map_rows(lambda row: bool(_RECOVERY.search(row.action or "")), bool)
+    has_break = np.isin(table.node, table.node[recovers | (table.is_receive & ~table.stamped)])
+    is_known = ~has_break & (table.own_entry[table.node] != NO_ENTRY)
+    return np.asarray(table.is_receive & (is_first | is_first[table.previous]) & is_next & is_known)
+
+
+def _may_restart(action: str) -> bool:
+    return bool(_RECOVERY.search(action) or _START.fullmatch(action))
+
+
 def _follows_directly(table: ClockTable) -> Marks:
     """Return the events since whose previous clock their node has neither restarted nor received without a clock."""
     columns, events = table.columns, table.events
-    restarts: Marks = events.map_rows(lambda row: bool(row.action and _RESTART.search(row.action)), bool)
+    restarts: Marks = events.map_rows(lambda row: _may_restart(row.action or ""), bool)
     files, file = events.files()
     breaks = (restarts | (table.is_receive & ~table.stamped))[columns.index]
     so_far = np.concatenate([[0], breaks.cumsum()])

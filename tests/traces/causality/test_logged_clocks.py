@@ -25,7 +25,7 @@ MERGES = {
     "list_not_copied": (f"{START}; b recv 2,2 from=a mid=m", REJECTED),
     "own_entry_jumps": (f"{START}; b recv 2,3 from=a mid=m", DOUBTED),
     "send_not_logged": (f"{START}; b recv 1,2 from=a mid=m; b recv 2,3 from=a mid=x", ACCEPTED),
-    "first_event": ("a send 1,0 to=b mid=m; a local 2,0; b recv 2,1 from=a mid=m", ACCEPTED),
+    "first_event": ("a send 1,0 to=b mid=m; a local 2,0; b recv 2,1 from=a mid=m", DOUBTED),
     "restart": (f"{START}; b restart -; b recv 2,2 from=a mid=m", ACCEPTED),
     "other_line_between": (f"{START}; b debug -; b recv 2,2 from=a mid=m", REJECTED),
     "receive_without_clock": (f"{START}; b recv 1,2 from=a mid=m; b recv - from=a mid=x; b local 2,3", ACCEPTED),
