@@ -50,7 +50,7 @@ class SpecDoubt(StrEnum):
     )
     NOTHING_CHANGES = (
         "nothing-changes",
-        "Every statement that changes a variable of the property is in a step or branch that never runs.",
+        "Code that never runs keeps a property's variables from changing, or from a value that it needs to fail.",
         "leave the property out with `only = {…}`",
     )
     GOAL_AT_START = (

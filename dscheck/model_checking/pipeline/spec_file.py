@@ -46,6 +46,13 @@ from dscheck.model_checking.verdicts.expectations import end_text
 from dscheck.model_checking.verdicts.vacuity.ambiguous_text import ambiguous_settings
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import without_implicit_premises
 from dscheck.model_checking.verdicts.vacuity.initial_goals import InitialGoals
+from dscheck.model_checking.verdicts.vacuity.sweep_members import (
+    Coverage,
+    check_of,
+    coverage_of,
+    vacuity_doubts,
+    weighed,
+)
 from dscheck.model_checking.verdicts.vacuity.unordered_values import unordered_iterations
 from dscheck.results.graph import GraphTooLarge
 from dscheck.results.marked_text import concatenate
@@ -85,11 +92,18 @@ class Outline(NamedTuple):
 
 
 class FinishedCheck(NamedTuple):
-    """The result of a check, or else its internal error. `seconds` includes the time for lowering."""
+    """The result of a check, or else its internal error. `seconds` includes the time for lowering.
+
+    Attributes:
+        coverage: What it has examined, if it was searched.
+        unselected: The same for the members of its check that ran only to weigh its doubts.
+    """
 
     result: CheckResult | None
     errors: tuple[Diagnostic, ...]
     seconds: float
+    coverage: Coverage | None = None
+    unselected: tuple[Coverage, ...] = ()
 
     @property
     def interrupted(self) -> bool:
@@ -263,14 +277,52 @@ class SpecFile:
         with internal_errors.catching(reading.checked.source, plan.line):
             lowered = self._lowered.pop(entry.position, None) or self._lower(plan, is_stopped=is_stopped)
             start_time = time.monotonic() - lowered.seconds
+            coverage = None
             if isinstance(lowered.system, CheckResult):
                 result = lowered.system
             elif is_stopped:
                 result = self.unknown(entry, _SKIPPED, interrupted=True)
             else:
-                result = self._search(entry, lowered.system, options, observer, lowered.seconds)
-            return FinishedCheck(with_resume_command(result, options), (), time.monotonic() - start_time)
+                folder = None if self.job.checkpoint_of is None else self.job.checkpoint_of(entry.number, plan.name)
+                result, coverage = self._search(lowered, folder, options, observer)
+            seconds = time.monotonic() - start_time
+            unselected = () if coverage is None else self._unselected_members(result, coverage, options, observer)
+            result = replace(result, interrupted=result.interrupted or (bool(unselected) and is_interrupted()))
+            return FinishedCheck(with_resume_command(result, options), (), seconds, coverage, unselected)
         return FinishedCheck(None, tuple(internal_errors.errors), 0.0)
+
+    def _unselected_members(
+        self, result: CheckResult, own: Coverage, options: CheckOptions, observer: Observer
+    ) -> tuple[Coverage, ...]:
+        """Run the unselected members of a check until no doubt of vacuity is left.
+
+        Otherwise the verdict of a member would depend on the selection, and pytest selects one member at a time.
+        """
+        reading, check = self._read(), check_of(result.name)
+        if check == result.name or not vacuity_doubts(result):
+            return ()
+        whole = replace(self.job.options, checks=(check,))
+        try:
+            members = _chosen_plans(reading.checked, overrides_of(whole.constants), whole, self.job.expectation)
+        except SpecError:  # An invalid member is reported if it is selected.
+            return (Coverage(check),)
+        selected = {plan.name for plan in reading.plans}
+        found: list[Coverage] = []
+        for plan in members:
+            if is_interrupted() or not vacuity_doubts(weighed(result, own, found)):
+                break
+            if plan.name not in selected:
+                found.append(self._coverage(plan, options, observer))
+        return tuple(found)
+
+    def _coverage(self, plan: Plan, options: CheckOptions, observer: Observer) -> Coverage:
+        try:
+            lowered = self._lower(plan, is_stopped=False)
+        except SpecError:
+            return Coverage(plan.name)
+        if isinstance(lowered.system, CheckResult):
+            return Coverage(plan.name)
+        return self._search(lowered, None, options, observer)[1]
 
     def unknown(self, entry: Entry, reason: str, *, interrupted: bool) -> CheckResult:
         """Return the result of a check that has not run to any end."""
@@ -280,23 +332,25 @@ class SpecFile:
         return replace(result, interrupted=interrupted)
 
     def _search(
-        self, entry: Entry, system: System, options: CheckOptions, observer: Observer, spent: float
-    ) -> CheckResult:
+        self, lowered: _LoweredCheck, checkpoint: Path | None, options: CheckOptions, observer: Observer
+    ) -> tuple[CheckResult, Coverage]:
         assert self._shared is not None
+        assert isinstance(lowered.system, System)
         proofs, goals = self._shared
-        checked, plan = self._read().checked, self._read().plans[entry.position]
+        checked, plan, system = self._read().checked, lowered.plan, lowered.system
         untracked: tuple[str, ...] = ()
         if not self.job.has_implicit_premises and (saved := without_implicit_premises(system)) != system:
             system, untracked = saved, (_UNTRACKED_PREMISES,)
-        checkpoint = None if self.job.checkpoint_of is None else self.job.checkpoint_of(entry.number, plan.name)
         options = replace(options, native=replace(options.native, checkpoint=checkpoint))
         try:
             with noting_explanation_errors() as notes:
-                result = run_check(checked, plan, system, proofs, options, observer, spent)
+                result = run_check(checked, plan, system, proofs, options, observer, lowered.seconds)
             trivial_goals = goals.warnings(plan, system, result)
             all_notes = (*result.notes, *notes, *untracked)
             result = replace(result, notes=all_notes, warnings=(*trivial_goals, *result.warnings))
+            coverage = coverage_of(plan, system, result)
         except KeyboardInterrupt as interrupt:  # The results of earlier checks are still reported.
+            coverage = Coverage(plan.name)
             result = skipped_result(checked, plan, options, end_text(end_of(interrupt), options.limits), interrupt)
         if options.only_property is not None:
             from dscheck.model_checking.verdicts.one_property import decided_by
@@ -306,7 +360,7 @@ class SpecFile:
         if _shows_violation(plan):
             ambiguities = tuple(map(as_warning, ambiguities))
         warnings = (*ambiguities, *result.warnings)
-        return replace(result, warnings=warnings, interrupted=result.interrupted or is_interrupted())
+        return replace(result, warnings=warnings, interrupted=result.interrupted or is_interrupted()), coverage
 
 
 def _shows_violation(plan: Plan) -> bool:

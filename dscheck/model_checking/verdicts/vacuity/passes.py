@@ -22,6 +22,7 @@ from dscheck.model_checking.verdicts.vacuity.follow_up_searches import (
 )
 from dscheck.model_checking.verdicts.vacuity.goals_already_true import with_goals_already_true
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import without_implicit_premises
+from dscheck.model_checking.verdicts.vacuity.unreached_values import with_unreached_values
 from dscheck.model_checking.verdicts.vacuity.unused_faults import with_unseen_faults
 
 Pass = Callable[[RunningCheck, Exploration], Exploration]
@@ -50,6 +51,7 @@ _AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
     with_ends_after_crashes,
     with_unseen_faults,
     with_hidden_branches,
+    with_unreached_values,
 )
 
 
