@@ -5,7 +5,7 @@ import pytest
 from dscheck.cli.commands import run
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from tests.support.fixtures.tiered_cases import default, tiered
-from tests.support.fixtures.timed_conformance import CRASH, PING, conformance, of_log, verdict
+from tests.support.fixtures.timed_conformance import CRASH, PING, UNMEASURED, conformance, of_log, verdict
 from tests.support.fixtures.timed_conformance import EVENTS as PING_EVENTS
 from tests.support.generators.heartbeat_logs import write_logs
 from tests.support.generators.lease_logs import log_line
@@ -23,7 +23,7 @@ RESTART = f"{CRASH}    recover up to 1 of A\n"
         ("0 A did arm, 5000 A is alive, 9000 A did recover", "A.t long"),
         ("0 A did arm, 1000 A is alive, 8900 A loads its config, 9000 A did recover", "accepted"),
         ("0 A is starting up, 10 A did arm, 4000 A is starting up, 5000 A replays, 9000 A did recover", "accepted"),
-        ("0 A did arm, 9000 harness is alive", "accepted"),
+        ("0 A did arm, 9000 harness is alive", UNMEASURED),
         ("0 A did arm, 9000 A did recover, 20000 A is alive", "accepted"),
     ],
 )
@@ -49,9 +49,9 @@ UNREACHABLE = 'event gone = "{node} is unreachable" as "action=crash"\n'
             ("", "20 A did ping, 500 A did work, 500 A did crash, 900 A did recover, 9000 B got", "network.delay long"),
             (START_UP, "9000 A is starting up, 9010 A did arm, 11010 A did t", "accepted"),
             (START_UP, "9000 A is starting up, 9010 A did arm, 15000 A did t", "A.t long"),
-            (UNREACHABLE, "8990 A is unreachable, 9000 A did crash", "accepted"),
+            (UNREACHABLE, "8990 A is unreachable, 9000 A did crash", UNMEASURED),
             default(UNREACHABLE, "5000 A is alive, 8990 A is unreachable, 9000 A did crash", "A.t long"),
-            ("", "20 B did rest, 8990 B says A is unreachable, 9000 A did crash", "accepted"),
+            ("", "20 B did rest, 8990 B says A is unreachable, 9000 A did crash", UNMEASURED),
         ]
     ),
 )
@@ -128,8 +128,8 @@ JOB = 'optional event job = "job done" as "action=job"\n'
             (JOB, {"client": "10 asking", "server1": "3000 cache is warm"}, "accepted"),
             (JOB, {"client": "10 asking", "server1": "0 cache is cold, 9000 cache is warm"}, "Server.job long"),
             (JOB, {"client": "10 asking", "server1": "9000 cache is warm"}, "unknown"),  # Its log may have been cut.
-            (JOB, {"client": "10 asking", "proxy1": "9000 cache is warm"}, "accepted"),
-            (JOB, {"client": "10 asking", "harness": "9000 cache is warm"}, "accepted"),
+            (JOB, {"client": "10 asking", "proxy1": "9000 cache is warm"}, UNMEASURED),
+            (JOB, {"client": "10 asking", "harness": "9000 cache is warm"}, UNMEASURED),
         ]
     ),
 )

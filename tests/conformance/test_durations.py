@@ -9,7 +9,16 @@ from dscheck.conformance.timed import ending, strategy
 from dscheck.verification.deciding import program_logs
 from tests.support.fixtures.native import ROOT
 from tests.support.fixtures.tiered_cases import default, tiered
-from tests.support.fixtures.timed_conformance import CRASH, EVENTS, PING, conformance, of_log, verdict
+from tests.support.fixtures.timed_conformance import (
+    CRASH,
+    EVENTS,
+    PING,
+    UNMEASURED,
+    conformance,
+    of_log,
+    outcome_of,
+    verdict,
+)
 from tests.support.generators.lease_logs import write_lease_logs
 
 CASES = ROOT / "tests" / "cases" / "durations"
@@ -131,10 +140,10 @@ DRIFT = {"constants": {"clock.drift.A": "0.2"}}
             ("", "0 A did brief, 500 A did t", {}, "accepted"),
             default("", "0 A did brief, 2000 A did t", {}, "A.t long"),
             # A node has deadlines until its last line.
-            ("", "0 A did arm, 9000 B did rest", {}, "accepted"),
+            ("", "0 A did arm, 9000 B did rest", {}, UNMEASURED),
             default("", "0 A did arm, 9000 A is alive", {}, "A.t long"),
             (CRASH, "0 A did arm, 5000 B did rest, 9000 A is alive", {}, "A.t long"),
-            (CRASH, "0 A did arm, 9000 A did crash", {}, "accepted"),
+            (CRASH, "0 A did arm, 9000 A did crash", {}, UNMEASURED),
             default(FINAL, "0 A did other, 9000 B did rest", {"finished": True}, "A.u long"),
             (FINAL, "0 A did other, 1000 B did rest", {"finished": True}, "accepted"),
             default(FINAL, "0 A did arm, 1000 B did rest", {"finished": True}, "stuck"),
@@ -186,7 +195,7 @@ ACTIONS = "".join(f'optional event {name} = "{{node}} did {name}" as "action={na
     ("more", "declared", "expected"),
     tiered(
         [
-            ("", "", "accepted"),
+            ("", "", UNMEASURED),
             ("", "action=t", "A.t long"),
             default("", "vars.state=rung", "A.t long"),
             default("", "vars.state={s}", "A.t long"),
@@ -233,7 +242,7 @@ process A:
 """
 
 
-@pytest.mark.parametrize(("winner", "expected"), tiered([("fast", "accepted"), default("slow", "stuck")]))
+@pytest.mark.parametrize(("winner", "expected"), tiered([("fast", UNMEASURED), default("slow", "stuck")]))
 def test_steps_after_a_finished_log_keep_their_durations(winner, expected, tmp_path):
     finding = of_log(tmp_path, f"{RACE}final: A.winner == {winner}\n", "0 A did arm", ACTIONS, finished=True)
     assert verdict(finding) == expected
@@ -371,7 +380,7 @@ LINKS = "    cut up to 1\n    heal\n"
             default("", [step(0, "arm"), step(2000, "t")], {"drift_ppm": 100}, "unknown"),
             ("", [send(0, "a"), send(900, "b"), delivery(1950, "a"), delivery(2800, "b")], {}, "accepted"),
             ("", [send(0, "a"), send(900, "b"), delivery(1950, "b"), delivery(2800, "a")], {}, "rejected"),
-            ("", [step(0, "ping", step=1), send(1000, "a", step=1)], {}, "accepted"),
+            ("", [step(0, "ping", step=1), send(1000, "a", step=1)], {}, UNMEASURED),
             default("", [step(0, "ping", step=1), send(3000, "a", step=1)], {}, "rejected"),
             ("", [*TWO_STEPS, delivery(1950, "a"), delivery(2800, "b")], {}, "accepted"),
             ("", [*TWO_STEPS, delivery(1950, "b"), delivery(2800, "a")], {}, "rejected"),
@@ -388,7 +397,7 @@ LINKS = "    cut up to 1\n    heal\n"
 )
 def test_native_traces(more, events, options, outcome, tmp_path):
     finding = of_trace(tmp_path, PING + more, events, **options)
-    assert finding.outcome == outcome, finding.reason
+    assert outcome_of(finding) == outcome, finding.reason
 
 
 @pytest.mark.parametrize(("time", "outcome"), tiered([(2000, "accepted"), default(3500, "rejected")]))
@@ -421,11 +430,11 @@ def test_timer_that_was_seen_to_expire_is_handled_without_delay(time, outcome, t
 
 
 @pytest.mark.parametrize(
-    ("more", "outcome"), tiered([("faults:\n    pause up to 1 of A\n", "accepted"), default("", "rejected")])
+    ("more", "outcome"), tiered([("faults:\n    pause up to 1 of A\n", UNMEASURED), default("", "rejected")])
 )
 def test_undated_timer_may_expire_during_a_pause(more, outcome, tmp_path):
     spec = PING.replace("action work:", "on start:\n        start t\n    action work when not running(t):")
-    assert of_trace(tmp_path, spec + more, [step(0, "work")]).outcome == outcome
+    assert outcome_of(of_trace(tmp_path, spec + more, [step(0, "work")])) == outcome
 
 
 def test_timestamps_without_a_unit_are_unknown(tmp_path):

@@ -180,7 +180,7 @@ SETTLED = {
     "live winner": ("out got dies", f"{ELECTED}; 0 dies", RING),
     "answered operations": ("out got", f"{WRITTEN}; {WRITTEN}", REPLICAS),
     "only sends": ("out", f"{QUEUED}; Server sends Grant to client1; client1 sends Release to Server", LOCK),
-    "only sections": ("enters leaves", "0 enters; 0 leaves; 1 enters; 1 leaves", TWO),
+    "only sections": ("enters leaves", "0 enters; 0 leaves; 1 enters; 1 leaves", TWO | {"hidden": ["request"]}),
     "unrecorded steps": ("asks", "Boss asks", {}),
     "recorded steps": ("asks job_in finishes", "Boss asks; Worker takes; Worker finishes", {}),
     "hidden action": ("asks finishes", "Boss asks", {"hidden": ["finish"]}),
