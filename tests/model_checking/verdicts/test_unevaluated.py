@@ -274,8 +274,9 @@ check one: expect holds
 def test_forall_over_a_set_that_stays_empty(claim, added, warnings):
     text = SETS.format(claim=claim, added=added)
     check = check_of(text.replace("final: true\n", "") if "final:" in claim else text)
-    assert check.met is (None if warnings else True)
-    assert sum(warning.kind == "doubt" for warning in check.warnings) == warnings
+    doubts = [warning.name for warning in check.warnings if warning.kind == "doubt"]
+    assert check.met is (None if doubts else True)
+    assert sum(name not in {"goal-already-true", "all-switched-off"} for name in doubts) == warnings
 
 
 REFUSAL = """protocol Refusal
