@@ -159,7 +159,8 @@ def test_jepsen_times_keep_their_scale(written, times, expected):
         f"{{:process {node} :type :{kind} :f :{name} :value {value} :time {json.dumps(time)}}}\n"
         for (node, kind, name, value), time in zip(steps, times, strict=True)
     )
-    assert dscheck.verify(written(history), model="register", order="per-node").outcome == expected
+    report = dscheck.verify(written(history), model="register", order="per-node", assume="only-null-reads")
+    assert report.outcome == expected
 
 
 def test_compact_date_keeps_its_zone(written):
