@@ -124,6 +124,8 @@ def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Altern
         return True
     if other.kind in alternative.tolerated:
         return False
+    if other.outcome is verdict.outcome is TraceOutcome.ACCEPTED:
+        return alternative.name is not None and _has_further_doubt(other, verdict)
     if other.outcome in VERDICTS:
         return other.outcome is not verdict.outcome
     if verdict.outcome is TraceOutcome.ACCEPTED and other.cause is Cause.INCOMPLETE and other.kind in _UNLESS_GAPS:
@@ -132,6 +134,12 @@ def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Altern
     if has_nothing_to_compare and verdict.outcome is TraceOutcome.ACCEPTED:
         return False  # Such a reading has no violation either.
     return alternative.must_decide
+
+
+def _has_further_doubt(other: TraceFinding, acceptance: TraceFinding) -> bool:
+    """Return whether another reading suggests a violation in a way in which the accepted one does not."""
+    known = {doubt.name for doubt in acceptance.doubts}
+    return any(doubt.cause is not Cause.VACUOUS and doubt.name not in known for doubt in other.doubts)
 
 
 def _doubt(name: DoubtName, guess: Guess[R_co], alternative: Alternative[R_co]) -> Omission:

@@ -97,3 +97,19 @@ def test_assumed_doubt_is_printed_as_an_assumption(verified):
 def test_unknown_name_is_refused(name):
     with pytest.raises(UserError):
         dscheck.verify([{"node": "a", "role": "leader", "term": 1}], assume=[name])
+
+
+@pytest.mark.parametrize(("second", "code"), [("follower", 3), ("leader", 0)])
+@pytest.mark.parametrize(
+    ("line", "options"),
+    [
+        ('{{"node": "{}", "role": "{}", "term": {}}}\n', ""),
+        ("server={} event=became_{} term={}\n", ""),
+        ("{} is {} of {}\n", "--word '{node} is leader of {term}=leader' --word '{node} is follower of=follower'"),
+    ],
+    ids=["native", "plain", "sentences"],
+)
+def test_only_leader_fails_under_strict_by_every_route(line, options, second, code, verified):
+    case = {"log": line.format("s1", "leader", 1) + line.format("s2", second, 2), "options": options}
+    assert verified(case, "log")[0] == 0
+    assert verified(case, "log", "--strict")[0] == code

@@ -33,7 +33,7 @@ def with_absent_strings(finding: TraceFinding, log: Log, violation: Term, events
     """
     is_accepted = finding.outcome is TraceOutcome.ACCEPTED
     absent: defaultdict[Field, list[str]] = defaultdict(list)
-    for term in _contributing(violation, is_negated=False) if is_accepted else subterms(violation):
+    for term in contributing(violation, is_negated=False) if is_accepted else subterms(violation):
         match term:
             case Operation("==") if (test := level_test(term)) and (
                 log.column(test).any() or _has_levels(log, test.field)
@@ -84,16 +84,16 @@ def _has_levels(log: Log, field: Field) -> bool:
     return bool(is_known.all())
 
 
-def _contributing(term: Term, *, is_negated: bool) -> Iterator[Term]:
+def contributing(term: Term, *, is_negated: bool) -> Iterator[Term]:
     """Yield the subterms of a formula, except the equalities whose truth can only make it false."""
     match term:
         case Operation("not", (operand,)):
-            yield from _contributing(operand, is_negated=not is_negated)
+            yield from contributing(operand, is_negated=not is_negated)
         case Operation("and", operands):
             for operand in operands:
-                yield from _contributing(operand, is_negated=is_negated)
+                yield from contributing(operand, is_negated=is_negated)
         case Quantified("exists", _, condition):
-            yield from _contributing(condition, is_negated=is_negated)
+            yield from contributing(condition, is_negated=is_negated)
         case Operation("==", (Field() | Value(), Field() | Value())) if is_negated:
             pass
         case _:

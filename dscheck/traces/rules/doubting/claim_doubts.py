@@ -39,6 +39,7 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.doubting.absent_fields import absent_fields
 from dscheck.traces.rules.doubting.absent_strings import with_absent_strings
 from dscheck.traces.rules.doubting.event_inventory import EventInventory
+from dscheck.traces.rules.doubting.id_forms import differing_id_forms
 from dscheck.traces.rules.doubting.readings import RuleReading
 from dscheck.traces.rules.doubting.undecided import undefined_terms, why_undecided
 from dscheck.traces.rules.evaluating.claim_terms import ORDERING, TIMING, counted_events, reads_node, variables_of
@@ -99,6 +100,8 @@ class ClaimDoubts:
         """Add the assumptions to a finding, and the doubts about absent fields, strings and the names of nodes."""
         events = {template.event for template in self._rules.templates}
         finding = with_doubts(assuming(finding, *self._assumptions()), *absent_fields(self._log, self._claim))
+        if finding.outcome is TraceOutcome.ACCEPTED:
+            finding = with_doubts(finding, *differing_id_forms(self._log, self._claim.violation))
         return self._unless_nodes_mismatch(with_absent_strings(finding, self._log, self._claim.violation, events))
 
     def _reading_doubts(self) -> Iterator[Gap]:

@@ -33,6 +33,7 @@ from dscheck.verification.binding.plain import unread_ids, unread_keys, unread_n
 from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of, unchecked
 from dscheck.verification.binding.plain.binding import Binding
 from dscheck.verification.binding.plain.overlaps import Overlap, overlap_of
+from dscheck.verification.binding.plain.single_tokens import single_token_in_records
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.binding.plain.unread_scopes import refused_write, unread_entry, unread_scope
 
@@ -349,6 +350,7 @@ _GUESSES = (
     _Row(GuessTopic.NAME, STATED_CHECKS, _REJECTED, unread_scope),
     _Row(GuessTopic.EVENT, [APPLY.check, DECIDE.check], _ACCEPTED, unread_entry),
     _Row(GuessTopic.EVENT, [FENCED.check], _REJECTED, refused_write),
+    _Row(GuessTopic.EVENT, [FENCED.check], _ACCEPTED, single_token_in_records, kind=FindingKind.ONE_NODE),
     _Row(GuessTopic.TERM, [LEADERS], VERDICTS, unread_keys.unreadable_term, of_own_fields=True),
     _Row(GuessTopic.NAME, [LEADERS], _REJECTED, unread_keys.unnamed_group, of_own_fields=True),
     _Row(GuessTopic.TERM, [LEADERS], _REJECTED, unread_keys.term_in_a_text, of_own_fields=True),
