@@ -616,9 +616,12 @@ def test_outputs_without_details_say_what_an_accepted_trace_was_not_compared_wit
     assert [note in text for text in outputs] == [True] * len(outputs)
 
 
-def test_the_assumptions_of_a_trace_include_a_lease_that_was_not_checked():
+def test_a_lease_that_was_not_checked_is_unknown_or_a_stated_assumption():
     events = [{"node": node, "lock": "L", "hold": hold} for node in "ab" for hold in (True, False)]
-    (trace,) = api.verify([HEADER, *events], checks="mutual-exclusion", lease=5).traces
+    options = {"checks": "mutual-exclusion", "lease": 5}
+    assert api.verify([HEADER, *events], **options).traces[0].outcome == "unknown"
+    (trace,) = api.verify([HEADER, *events], **options, assume="untimed-lease").traces
+    assert trace.outcome == "accepted"
     assert any("lease" in text for text in trace.assumptions)
 
 

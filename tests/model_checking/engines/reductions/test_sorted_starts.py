@@ -172,7 +172,7 @@ def test_vacuity_is_found_among_millions_of_starts():
     start = f"if level > 3:\n            level = 0\n        else:\n            {SEND}"
     rest = "eventually silent: Hub.heard == {}"
     check = checked("auto", size=11, top=3, levels="0..3", start=start, rest=rest)
-    assert check.met
+    assert (check.met, check.doubt) == (None, "goal-at-start")
     assert [warning.kind for warning in check.warnings] == ["doubt"]
 
 
