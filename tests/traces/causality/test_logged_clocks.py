@@ -236,8 +236,8 @@ def test_invalid_ticks_are_refused(tmp_path):
 
 def test_ticks_need_a_clock():
     holds = [{"node": node, "event": event} for node in "ab" for event in ("enter_cs", "exit_cs")]
-    assert dscheck.verify(holds).ok
-    assert not dscheck.verify(holds, ticks="every").ok
+    assert dscheck.verify(holds, order="total").ok
+    assert not dscheck.verify(holds, order="total", ticks="every").ok
 
 
 @pytest.mark.parametrize("receivers", ["[b, c]", "['b', 'c']", "(b, c)", "b,c", "b, c", "b and c", "[b c]"])

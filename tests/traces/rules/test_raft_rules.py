@@ -53,7 +53,8 @@ def rules_without(event: str) -> str:
     if "all rules but" in advice:
         names = set(re.findall(r"^rule (\w+)", RULES, re.MULTILINE)) - names
     rules = re.sub(rf"^rule (?:{'|'.join(names)}):.*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE)
-    return rules.replace(declaration, "optional " + declaration.removeprefix("optional ").replace("server", "unseen"))
+    captures = " and ".join(re.findall(r"{\w+}", declaration))  # With its other words, it would look mistyped.
+    return rules.replace(declaration, f'optional event {event} = "unseen {captures}"')
 
 
 @pytest.mark.sampled(3)
@@ -362,6 +363,8 @@ def failures_at_the_end(folder: Path, lines: str, **options) -> set[str]:
     report = dscheck.verify(folder / "test.log", rules=folder / "rules.dsc", order="total", **options)
     assert not report.errors, str(report)
     failed = [one for one in report.traces[0].answered if one.outcome != "accepted"]
+    for one in failed:  # Only a rule that holds, but whose end was not tested, may be unknown here.
+        assert one.outcome == "rejected" or {doubt.name for doubt in one.doubts} == {"untested-end"}, one.reason
     return {one.check + "?" * (one.outcome != "rejected") for one in failed}
 
 
@@ -374,14 +377,14 @@ FINISHED_RUNS = {
     "successor is dead": (f"{ELECTED}; {REPLACED.removeprefix('kill 0; ')}; kill 1; kill 2; 2 starts", "live_leader"),
     "dead candidate": (f"{ELECTED}; 2 stands in term 2; kill 2", ""),
     "unsaved candidacy": (f"{ELECTED}; 2 stands in term 2; 2 stores up to 0 in term 1", ""),
-    "minority": (f"{ELECTED}; kill 0; kill 1; 2 stands in term 2", ""),
-    "shutdown": (f"{ELECTED}; kill 0; kill 1; kill 2", "survivor"),
+    "minority": (f"{ELECTED}; kill 0; kill 1; 2 stands in term 2", "live_leader?"),
+    "shutdown": (f"{ELECTED}; kill 0; kill 1; kill 2", "survivor live_leader?"),
     "unknown victim": (f"{ELECTED}; kill 7", "known_nodes"),
     "all apply": (f"{FIRST}; 2 @1", ""),
     "follower lags": (FIRST, "caught_up"),
     "dead follower": (f"{FIRST}; kill 2", ""),
     "lags behind a new leader": (f"{FIRST}; {REPLACED}", "caught_up"),
-    "new leader does not know of the commit": (f"{ELECTED}; 0 commits up to 1 in term 1; 0 @1; {REPLACED}", ""),
+    "new leader does not know of the commit": (f"{ELECTED}; 0 commits up to 1 in term 1; 0 @1; {REPLACED}", "caught_up?"),
     "no-op": (f"{FIRST}; 2 @1; {REPLACED}; 1 commits up to 2 in term 2", ""),
     "all stop applying": (f"{FIRST}; 2 @1; 0 commits up to 3 in term 1", "caught_up"),
     "nothing is applied": (f"{ELECTED}; 0 commits up to 9 in term 1", ""),
@@ -407,10 +410,10 @@ def test_finished_run_needs_a_leader_and_servers_that_have_caught_up(tmp_path, n
     ("lines", "expected"),
     [
         (f"{FIRST}; kill 0; wait; 1 stands in term 2", ""),
-        (f"{ELECTED}; wait; kill 0; stop", ""),
+        (f"{ELECTED}; wait; kill 0; stop", "live_leader?"),
         (f"{ELECTED}; kill 0; wait; stop", "live_leader"),
         (f"{ELECTED}; kill 0; wait; 1 stands in term 2; stop", "live_leader"),
-        (f"{ELECTED}; wait; 1 stands in term 2; stop", ""),
+        (f"{ELECTED}; wait; 1 stands in term 2; stop", "live_leader?"),
         (f"{ELECTED}; 1 stands in term 2; wait; 1 stands in term 3; stop", "live_leader"),
         (f"{ELECTED}; wait; 0 commits up to 1 in term 1; 0 @1; stop", ""),
         (f"{FIRST}; wait; stop", "caught_up"),
