@@ -257,6 +257,14 @@ def test_drafted_command_still_matches(capsys):
     assert_no_secret(capsys.readouterr().out)
 
 
+def test_name_of_a_listed_event_does_not_make_its_template_a_secret(capsys):
+    Path("app.log").write_text("db accepts a write with token 34\nlogin to redis://app:swordfish@db failed\n", "utf-8")
+    assert run(["events", "app.log"]) == 0
+    listed = capsys.readouterr().out
+    assert '_token = "db accepts a write with token {_}"' in listed
+    assert_no_secret(listed)
+
+
 def test_events_masks_and_convert_does_not(capsys):
     Path("app.jsonl").write_text(holds(lock="password=swordfish"), "utf-8")
     assert run(["events", "app.jsonl", "--pattern", "(?<node>w.)(?<action>.*)"]) == 0

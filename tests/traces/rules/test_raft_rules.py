@@ -384,7 +384,10 @@ FINISHED_RUNS = {
     "follower lags": (FIRST, "caught_up"),
     "dead follower": (f"{FIRST}; kill 2", ""),
     "lags behind a new leader": (f"{FIRST}; {REPLACED}", "caught_up"),
-    "new leader does not know of the commit": (f"{ELECTED}; 0 commits up to 1 in term 1; 0 @1; {REPLACED}", "caught_up?"),
+    "new leader does not know of the commit": (
+        f"{ELECTED}; 0 commits up to 1 in term 1; 0 @1; {REPLACED}",
+        "caught_up?",
+    ),
     "no-op": (f"{FIRST}; 2 @1; {REPLACED}; 1 commits up to 2 in term 2", ""),
     "all stop applying": (f"{FIRST}; 2 @1; 0 commits up to 3 in term 1", "caught_up"),
     "nothing is applied": (f"{ELECTED}; 0 commits up to 9 in term 1", ""),

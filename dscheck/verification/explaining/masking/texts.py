@@ -24,6 +24,8 @@ _HIDDEN = "\0"  # stands for each character of a secret, so that positions stay 
 _STATEMENT = lazy_pattern(
     r"""--word '(?P<word>(?:[^'\n]|'"'"'|'\\'')*)=\w+'|\bevent \w+ = "(?P<event>(?:[^"\\\n]|\\.)*)"|--field '?\w+=\S+"""
 )
+# `dscheck events` lists `3  event got_token = "got token {_}"`, where the name is not the key of a secret.
+_DRAFTED_NAME = lazy_pattern(r'^ *[\d,]+  event \w+ = (?=")')
 _AFTER_CUT = lazy_pattern(rf"""{CUT}[ '"]?([^{CUT}\n]*)""")
 _WORD_WITH_SECRET = lazy_pattern(rf"(?<!\S)[^\s{_HIDDEN}]*+{_HIDDEN}\S*")
 _Span = tuple[int, int]
@@ -38,7 +40,8 @@ class Masker:
 
     def __init__(self, texts: Iterable[str], statements: Statements) -> None:
         self._statements = statements
-        found = (secret.value for text in texts for secret in self._secrets(text, is_quotation=False))
+        searched = (_DRAFTED_NAME.sub("", text) for text in texts)
+        found = (secret.value for text in searched for secret in self._secrets(text, is_quotation=False))
         self._values = {value for value in found if len(value) >= _MIN_LENGTH and not statements.is_name(value)}
         self._by_beginning: dict[str, list[str]] = defaultdict(list)
         for value in self._values:
