@@ -195,7 +195,7 @@ def relation(interpretation: Interpretation, x: int | Vector, y: int | Vector) -
 def value_text(value: ClockValue | frozenset[str], names: Sequence[str] = ()) -> str:
     """Format a value, such as `3`, `[2, 1, 0]`, `{m1}` or `false`. Given the `names` of its entries, `{Ben: 2}`."""
     if names and isinstance(value, tuple):
-        entries = (f"{name}: {value_text(part, names)}" for name, part in zip(names, value, strict=True))
+        entries = (f"{name}: {value_text(value[at], names)}" for at, name in enumerate(names))
         return f"{{{', '.join(entries)}}}"
     if isinstance(value, frozenset):
         return f"{{{', '.join(value_json(value))}}}"
