@@ -100,16 +100,8 @@ def test_unknown_name_is_refused(name):
 
 
 @pytest.mark.parametrize(("second", "code"), [("follower", 3), ("leader", 0)])
-@pytest.mark.parametrize(
-    ("line", "options"),
-    [
-        ('{{"node": "{}", "role": "{}", "term": {}}}\n', ""),
-        ("server={} event=became_{} term={}\n", ""),
-        ("{} is {} of {}\n", "--word '{node} is leader of {term}=leader' --word '{node} is follower of=follower'"),
-    ],
-    ids=["native", "plain", "sentences"],
-)
-def test_only_leader_fails_under_strict_by_every_route(line, options, second, code, verified):
-    case = {"log": line.format("s1", "leader", 1) + line.format("s2", second, 2), "options": options}
+def test_only_leader_of_the_templates_fails_under_strict(second, code, verified):
+    options = "--word '{node} is leader of {term}=leader' --word '{node} is follower of=follower'"
+    case = {"log": f"s1 is leader of 1\ns2 is {second} of 2\n", "options": options}
     assert verified(case, "log")[0] == 0
     assert verified(case, "log", "--strict")[0] == code

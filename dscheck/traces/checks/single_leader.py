@@ -84,25 +84,13 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     }
     data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
     assumed = checker.assumed([*roles, *unrelated]) if result.outcome is TraceOutcome.ACCEPTED else {}
-    finding = result.finding(
+    return result.finding(
         CHECK,
         checker.tested(counts["terms"]),
         *chain.from_iterable(assumed.values()),
         counts=counts | ({"groups": len(checker.groups)} if checker.by_group else {}),
         data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps, **dict.fromkeys(assumed, True)},
         evidence=Evidence(roles.total(), tuple(sorted(roles)), omissions),
-    )
-    return _with_only_leader(finding, {node for _, _, node in leaders})
-
-
-def _with_only_leader(finding: TraceFinding, leaders: set[str]) -> TraceFinding:
-    """Warn if no leader ever had a successor. That is usual, so it is no doubt."""
-    if finding.outcome is not TraceOutcome.ACCEPTED or len(leaders) != 1:
-        return finding
-    problem = f"Only {min(leaders)} ever leads, so there can be no conflict."
-    remedy = "Check that the roles of the other nodes are read, or let the leader fail."
-    return replace(
-        finding, warnings=(*finding.warnings, Omission(FindingKind.ONE_NODE, problem, remedy, Cause.VACUOUS))
     )
 
 

@@ -460,8 +460,7 @@ def summary(report):
     if report.errors:
         assert report.exit_code() == 2, report.errors
         return "refused"
-    warnings = (warning for finding in report.traces[0].findings for warning in finding.warnings)
-    has_warning = any(warning.kind != "one node" for warning in warnings)  # Many short logs have one leader.
+    has_warning = any(finding.warnings for finding in report.traces[0].findings)
     return f"{report.outcome} with a warning" if has_warning else str(report.outcome)
 
 

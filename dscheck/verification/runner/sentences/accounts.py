@@ -12,11 +12,11 @@ from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import LineCounts, Place
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, assuming
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.entries import entry_of_text
 from dscheck.traces.logs.meaning.vocabulary import Meaning
-from dscheck.traces.logs.plain.topic import CLOCKS, LOCKS
+from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
 from dscheck.traces.logs.plain.unread_values import MAX_NAMED, UNREAD_KEYS, naming
 from dscheck.traces.logs.sentences.lines import Sampled
 from dscheck.traces.logs.sentences.names import holders_in, nodes_in
@@ -46,7 +46,7 @@ _ADVICE = (
         "Pass the logs of all nodes, or capture `{node}`",
     ),
 )
-_BEGINNINGS = (Meaning.ACQUIRE, Meaning.LEADER)
+_BEGINNINGS = {LOCKS: (Meaning.ACQUIRE, "holds a lock"), LEADERS: (Meaning.LEADER, "leads")}
 
 
 def name_of_run(files: Sequence[str]) -> str:
@@ -78,7 +78,7 @@ class _OfFile:
         self.assumed = tuple(log.reader.doubts.assumed.values())
         self.bystanders = log.bystanders
         self.nodes = nodes_in([log])
-        self.holders = {meaning: holders_in([log], meaning) for meaning in _BEGINNINGS}
+        self.holders = {meaning: holders_in([log], meaning) for meaning, _ in _BEGINNINGS.values()}
         self.unnamed_release = log.unnamed_release
         self.surplus_release = log.surplus_release
 
@@ -177,7 +177,7 @@ class Account:
         if finding.check == LOCKS and (release := next(filter(None, (one.surplus_release for one in files)), None)):
             text = f"A release that finds no holder, such as {release}, ends no hold that overlaps another."
             finding = assuming(finding, Assumption(AssumptionKind.READING, text))
-        if finding.check == LOCKS:
+        if finding.check in _BEGINNINGS:
             return _with_only_holder(finding, files)
         if finding.check != CLOCKS:
             return finding
@@ -190,11 +190,18 @@ class Account:
 
 
 def _with_only_holder(finding: TraceFinding, files: Sequence[_OfFile]) -> TraceFinding:
-    """Doubt an acceptance if the templates find one holder, since they may not fit the lines of its rivals."""
-    holders = {node for file in files for node in file.holders[Meaning.ACQUIRE]}
+    """Doubt an acceptance if the templates find one holder, since they may not fit the lines of its rivals.
+
+    One leader is usual, so that is only a warning. `UnreadLines.rivals` looks for the lines of a second one.
+    """
+    meaning, verb = _BEGINNINGS[finding.check]
+    holders = {node for file in files for node in file.holders[meaning]}
     if len(holders) != 1:
         return finding
-    problem = f"By these templates only {min(holders)} ever holds a lock, so there can be no conflict."
+    problem = f"By these templates only {min(holders)} ever {verb}, so there can be no conflict."
+    if finding.check == LEADERS:
+        warning = Omission(FindingKind.ONE_NODE, problem, "Check that they fit the other nodes.", Cause.VACUOUS)
+        return replace(finding, warnings=(*finding.warnings, warning))
     remedy = "If the other nodes use other words, add a template for them with --word."
     return with_doubts(finding, named_doubt(DoubtName.ONE_HOLDER, FindingKind.ONE_NODE, Cause.VACUOUS, problem, remedy))
 
