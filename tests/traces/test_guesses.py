@@ -3,6 +3,7 @@
 import pytest
 
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.guesses import GUESS, Alternative, Guess, GuessTopic, settle
 from tests.support.fixtures.bare_results import ACCEPTED, REJECTED, UNKNOWN, finding, skipped
 
@@ -45,10 +46,12 @@ def test_a_later_alternative_counts_and_is_named():
     assert (result.outcome, result.data[GUESS], statement) == ("unknown", "name", "--field lock=job")
 
 
-def test_an_exempt_alternative_only_warns():
-    result = settled(ACCEPTED, REJECTED, only_warns="healthy logs look the same").finding
-    assert (result.outcome, len(result.warnings)) == ("accepted", 1)
-    assert not settled(ACCEPTED, ACCEPTED, only_warns="healthy logs look the same").finding.warnings
+def test_a_named_alternative_doubts_only_an_acceptance_that_it_contradicts():
+    name = DoubtName.UNNAMED_LOCK
+    result = settled(ACCEPTED, REJECTED, name=name).finding
+    assert (result.outcome, [doubt.name for doubt in result.doubts]) == ("accepted", [name.text])
+    assert not settled(ACCEPTED, ACCEPTED, name=name).finding.doubts
+    assert settled(REJECTED, ACCEPTED, name=name).finding is REJECTED
 
 
 def test_a_stricter_reading_supplies_the_witnesses():
