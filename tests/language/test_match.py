@@ -52,6 +52,18 @@ HOLDING = {
     "captures swap the subjects": "a = 0\nb = 1\nmatch a, b:\n  case b, a: assert (a, b) == (1, 0)",
     "one evaluation": "match log.pop():\n  case Entry(0): pass\n  case Entry(t): n = t\nassert n == len(log) + 1",
     "capture is a snapshot": "match entry:\n  case Entry(t):\n    entry = none\n    assert t == 1",
+    "guard rebinds the subject": (
+        "e = log[0]\nmatch e:\n  case Entry(t) if any(e.term > t for e in log): n = 2\nassert n == 2"
+    ),
+    "key rebinds a subject": (
+        "e = 1\nmatch e, n:\n  case t, _ if max(log, key=lambda e: e.term * t).term == 2: n = 2\nassert n == 2"
+    ),
+    "body changes the subject": "match n:\n  case 1: n = 2\n  case 2: n = 0\nassert n == 2",
+    "body changes a captured subject": "match n:\n  case v:\n    n = 0\n    assert v == 1",
+    "chain changes its value": "n = case = n + 1\nassert (n, case) == (2, 2)",
+    "or under a binder": "e = entry\nassert [(e or x).term for x in log] == [1, 1]",
+    "or evaluates once": "slots = [entry, blank]\nassert (slots.pop(0) or log[0]).term == 1 and len(slots) == 1",
+    "reversed under a binder": "assert [x for index in 1..1 for x in reversed(0..index)] == [1, 0]",
     "every enum value": "match role:\n  case follower: x = 0\n  case Role.leader: x = 1\nassert x == 1",
     "some enum values": "match role:\n  case leader if n == 0: n = 2\n  case follower: n = 2\nassert n == 1",
     "unread field": "match entry:\n  case Entry(term, value): n = value\nassert n == 2",
@@ -86,6 +98,10 @@ REFUSED = {
     "bound twice": ("match n, case:\n  case x, x: n = x", "DS0447"),
     "kept after a false guard": ("x = 0\nmatch n:\n  case x if x > 1: pass\nn = x", "DS0447"),
     "bound again in the guard": ("match n:\n  case x if any(x for x in 0..n): pass", "DS0447"),
+    "guard rebinds a dotted value": (
+        "e = log[0]\nmatch n, case:\n  case (e.term, x) | (x, _) if any(e.term > x for e in log): pass",
+        "DS0447",
+    ),
     "effect in a guard": ("match n:\n  case x if log.pop().term > x: pass", "DS0440"),
     "expression": ("match n:\n  case 0..1: pass", "DS0447"),
     "list": ("match log:\n  case []: pass", "DS0447"),

@@ -278,8 +278,9 @@ class _Body:
     def _saved_subject(self, node: syntax.Match, into: list[syntax.Statement]) -> syntax.Expression:
         """Evaluate the subject once. Names stay, so that a check sees which cases its constants allow."""
         items = node.subject.items if isinstance(node.subject, syntax.TupleOf) else (node.subject,)
-        captured = {name for case in node.cases for name in self._patterns.captured_by(case.pattern)}
-        if all(isinstance(item, syntax.Name) and item.name not in captured for item in items):
+        rebound = {name for case in node.cases for name in self._patterns.captured_by(case.pattern)}
+        rebound |= {name.name for case in node.cases for part in walk(case.guard) for name in _bound_by(part)}
+        if all(isinstance(item, syntax.Name) and item.name not in rebound for item in items):
             return node.subject
         names = []
         for position, item in enumerate(items):
@@ -328,15 +329,15 @@ class _Body:
     def _guard(self, guard: syntax.Expression, captures: list[_Capture]) -> syntax.Expression:
         """Return a guard with the value of each capture in place of its name."""
         values = {name.name: value for name, value in captures}
+        # The value of a capture in `a | b` repeats the test of `a`, which may read a name, as in `e.term`.
+        used = {part.name for part in walk(tuple(values.values())) if isinstance(part, syntax.Name)}
 
         def convert(node: object) -> object | None:
             if isinstance(node, syntax.Name) and node.name in values:
                 return replace(copied(values[node.name]), span=node.span)
             for name in _bound_by(node):
-                if name.name in values:
-                    self._patterns.refuse(
-                        f"the pattern has already bound `{name.name}`", name.span, "choose another name"
-                    )
+                if name.name in values or name.name in used:
+                    self._patterns.refuse(f"the pattern already uses `{name.name}`", name.span, "choose another name")
             return None
 
         return substituted(guard, convert)
