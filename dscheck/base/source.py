@@ -20,11 +20,14 @@ class Span:
 
     Attributes:
         calls: For the whole of an inlined function, the calls that it replaces, outermost first.
+        wording: For generated code that the range does not spell out, the text to quote, such as `not SYNC` for the
+            guard of a step in the `else` of `if SYNC:`.
     """
 
     start: int
     end: int
     calls: tuple["Span", ...] = field(default=(), compare=False, repr=False)
+    wording: str = field(default="", compare=False, repr=False)
 
     def __lt__(self, other: "Span") -> bool:
         return (self.start, self.end) < (other.start, other.end)
@@ -154,7 +157,7 @@ class SourceFile:
 
     def words(self, span: Span) -> str:
         """Return the text of `span` on one line, with each run of whitespace collapsed to one space."""
-        return " ".join(on_one_line(self.slice(span)).split())
+        return span.wording or " ".join(on_one_line(self.slice(span)).split())
 
 
 def on_one_line(text: str) -> str:

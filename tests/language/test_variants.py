@@ -10,6 +10,7 @@ from dscheck.editors.lsp.names import name_at
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.model_checking.pipeline import check_text
+from dscheck.model_checking.semantics.explaining.explain import source_of
 from tests.support.fixtures.parsing import parse_text
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols.variants import MODES, random_variants
@@ -118,6 +119,104 @@ def test_an_option_selects_every_property_of_a_set(only, selected):
 )
 def test_a_mistake_is_refused(old, new, code):
     assert codes(SPEC.replace(old, new)) == [code]
+
+
+SWITCHED = """protocol Switched
+const ON = false
+const SIZES = {{1, 2}}
+message Ping
+process Node[2]:
+    clock lamport
+    durable var n: 0..2 = 0
+    var group: set[0..1]? = none
+    var queue: list[0..1, 2]? = none
+    var limit: 0..1? = none
+    var log: list[set[0..1]?, 1] = [none]
+    var table: map[0..1, 0..1]? = none
+    action ping when n == 0:
+        n = 1
+        send Ping to others
+    on Ping:
+        n = 2
+{}
+faults:
+    crash up to 1 of Node
+    recover up to 1 of Node
+final: true
+"""
+STEPS = {
+    "optional set": "action a(x in group): n = x",
+    "optional list": "action a(x in queue): n = x",
+    "optional map": "action a(x in table): n = x",
+    "optional bound": "action a(x in 0..limit): n = x",
+    "optional parameter": "action a(s in log, x in s): n = x",
+    "method": "action a(x in 0..log.index({0})): n = x",
+    "slice": "action a(x in queue[1:]): n = x",
+    "start that sends": "on start:\n            send Ping to others",
+    "start that returns": "on start:\n            x = n\n            if x: return\n            send Ping to others",
+    "recovery that sends": "on recover:\n            n = 0\n            send Ping to others",
+}
+
+
+@pytest.mark.parametrize(
+    ("head", "step"),
+    [
+        *(pytest.param("if ON:", step, id=name) for name, step in STEPS.items()),
+        pytest.param("if not ON: pass\n    else:", STEPS["start that sends"], id="else"),
+        pytest.param("if 0 in SIZES:", STEPS["start that sends"], id="compound constant"),
+    ],
+)
+def test_a_switched_off_step_has_no_effect(head, step):
+    written = SWITCHED.format(f"    {head}\n        {step}")
+    assert observations(system_of(written), 2) == observations(system_of(SWITCHED.format("")), 2)
+
+
+def test_no_crash_interrupts_a_switched_off_hook():
+    text = SWITCHED.replace("faults:", "faults:\n    torn")
+    written = text.format("    if ON:\n        on start: send Ping to others")
+    assert observations(system_of(written), 1) == observations(system_of(text.format("")), 1)
+
+
+def test_a_hook_that_is_switched_on_ticks():
+    written = SWITCHED.format("    if not ON:\n        on start: send Ping to others")
+    plain = SWITCHED.format("    on start: send Ping to others")
+    assert observations(system_of(written), 2) == observations(system_of(plain), 2)
+
+
+def test_a_switched_off_quorum_has_no_threshold():
+    text = SPEC.replace("message Done", "message Done, Vote")
+    text = text.replace("send Done", "send Vote to self\n            send Done")
+    text = text.replace("        if PARTS > 0:", "        if PARTS > 0:\n            on (1 / PARTS) Vote: n = 0")
+    assert [check.met for check in check_text(text, CheckOptions(checks=("jumps",))).checks] == [True]
+
+
+@needs_tlc
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["optional set", "optional list", "start that sends"])
+def test_tlc_agrees_on_a_switched_off_step(name, tmp_path):
+    text = SWITCHED.format(f"    if ON:\n        {STEPS[name]}")
+    assert_confirmed(cross_checked(text, None, tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("head", "when", "quoted"),
+    [
+        ("if ON:", "", "ON"),
+        ("if ON:", " when n == 0 or n == 1", "ON and (n == 0 or n == 1)"),
+        ("if not ON: pass\n    else:", "", "ON"),
+        ("if 1 in SIZES: pass\n    else:", " when n == 0", "not (1 in SIZES) and n == 0"),
+    ],
+)
+def test_a_forbidden_call_quotes_the_condition_of_its_variant(head, when, quoted):
+    system = system_of(SWITCHED.format(f"    {head}\n        action off{when}: n = 2"))
+    [rule] = (rule for rule in system.rules if rule.name == "off")
+    assert system.source.words(rule.when.span) == quoted
+
+
+def test_an_explanation_negates_the_condition_of_an_else():
+    system = system_of(SWITCHED.replace("false", "true").format("    if ON: pass\n    else:\n        action a: n = 2"))
+    [rule] = (rule for rule in system.rules if rule.name == "a")
+    assert system.source.words(source_of(rule.when.condition)) == "not ON"
 
 
 def test_formatting_keeps_the_layout():

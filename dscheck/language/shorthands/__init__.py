@@ -53,7 +53,7 @@ def without_compound_forms(spec: syntax.Spec, source: SourceFile, findings: Find
         if syntax.Variants in kinds and isinstance(node, syntax.Process):
             from dscheck.language.shorthands.variants import without_variants
 
-            node = without_variants(node, findings)
+            node = without_variants(node, spec, source, findings)
         return node
 
     if _COMPOUND_FORMS.isdisjoint(map(type, walk(spec))):

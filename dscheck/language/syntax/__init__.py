@@ -121,6 +121,10 @@ class Process(Node):
     members: tuple[Member, ...]
     conditions: tuple[Expression, ...] = field(default=(), repr=False)
 
+    def is_switched_by(self, condition: Expression) -> bool:
+        """Return whether the `if` in a hook that has this condition was written around the hook."""
+        return any(condition.span == own.span for own in self.conditions)
+
 
 @record
 class Variants(Node):

@@ -400,11 +400,12 @@ class Unary(Node):
 
 @record
 class IfElse(Node):
-    """`a if c else b`"""
+    """`a if c else b`. If it `switches_step`, the `{}` that `shorthands.variants` has put last may stand for `[]`."""
 
     then: "Expression"
     condition: "Expression"
     otherwise: "Expression"
+    switches_step: bool = field(default=False, repr=False)
 
 
 @record

@@ -393,6 +393,9 @@ def infer_if_else(ctx: Context, node: syntax.IfElse, expected: Type | None) -> T
     then = ctx.infer(node.then, expected)
     if id(node.then) in ctx.tables.unwrap:  # It is the `a` of `a or b`.
         then = plain(then)
+    if node.switches_step and isinstance(plain(then), List):
+        listed = syntax.IfElse(copied(node.then), copied(node.condition), syntax.ListOf(()), span=node.span)
+        return infer_as(ctx, node, listed, expected)
     otherwise = ctx.infer(node.otherwise, expected)
     if {then, otherwise} == {Difference(), Int()}:
         return Difference()

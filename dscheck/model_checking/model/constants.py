@@ -2,6 +2,7 @@
 
 import operator
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from dscheck.base.record import record
@@ -208,3 +209,16 @@ def numeric(constants: Mapping[str, Constant]) -> Numbers:
         for name, value in constants.items()
         if not isinstance(value, EnumValue)
     }
+
+
+def selected_body(block: syntax.Block, process: syntax.Process, constants: Mapping[str, Constant]) -> syntax.Block:
+    """Return the body of a hook without those of other variants, as far as `evaluate_constant` can tell them."""
+    selected: list[syntax.Statement] = []
+    for statement in block:
+        chosen: syntax.Block = (statement,)
+        if isinstance(statement, syntax.If) and process.is_switched_by(statement.branches[0][0]):
+            with suppress(NotConstantError):
+                bodies = (body for condition, body in statement.branches if evaluate_constant(condition, constants))
+                chosen = selected_body(next(bodies, statement.otherwise or ()), process, constants)
+        selected += chosen
+    return tuple(selected)

@@ -6,10 +6,12 @@ from functools import partial
 
 from dscheck.language import syntax
 from dscheck.language.checked import OwnVariableMeaning, walk_with_callees
-from dscheck.language.clock_ticks import ticks_clock
+from dscheck.language.clock_ticks import ticking_variants
+from dscheck.model_checking.model.constants import selected_body
 from dscheck.model_checking.tla import formulas as tla
 from dscheck.model_checking.tla import network
 from dscheck.model_checking.tla.context import Context
+from dscheck.model_checking.tla.expressions import text_of
 from dscheck.model_checking.tla.features import contents
 from dscheck.model_checking.tla.flow import Choice, Flow, as_action
 from dscheck.model_checking.tla.scope import OUTBOX, ExportScope
@@ -37,9 +39,21 @@ def retain(scope: ExportScope, variable: str, condition: str) -> ExportScope:
 
 def tick(scope: ExportScope, block: syntax.Block) -> ExportScope:
     """Advance the clock of the process if its body can send, emit an event or read `now`."""
-    if scope.role not in scope.context.clocks or not ticks_clock(block, scope.tables):
+    if scope.role not in scope.context.clocks:
         return scope
-    return advance_clock(scope, scope.read(scope.context.clocks[scope.role].own))
+    variants = list(ticking_variants(block, scope.context.spec.processes[scope.role].declaration, scope.tables))
+    if not variants:
+        return scope
+    clock = scope.context.clocks[scope.role].own
+    ticked = advance_clock(scope, scope.read(clock))
+    if () in variants:
+        return ticked
+
+    def holds(condition: syntax.Expression, truth: bool) -> str:
+        return text_of(scope, condition) if truth else tla.negation(text_of(scope, condition))
+
+    ticks = tla.disjunction(*(tla.conjunction(*(holds(*test) for test in variant)) for variant in variants))
+    return scope.write(clock, tla.conditional(ticks, ticked.read(clock), scope.read(clock)))
 
 
 def advance_clock(scope: ExportScope, time: str) -> ExportScope:
@@ -128,6 +142,7 @@ def hook_may_tear(context: Context, role: str, block: syntax.Block) -> bool:
     """Return whether a crash may fall inside `on start` or `on recover`: it sends, or writes a durable variable."""
     if not context.settings.torn or role not in context.features.crashing:
         return False
+    block = selected_body(block, context.spec.processes[role].declaration, context.settings.constants)
     return bool(kinds_sent(context, block)) or _writes_durable(context, role, block)
 
 

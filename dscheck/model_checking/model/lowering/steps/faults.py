@@ -9,10 +9,12 @@ from typing import Literal as OneOf
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
-from dscheck.language.clock_ticks import ticks_clock
+from dscheck.language.clock_ticks import ticking_variants
 from dscheck.model_checking.model import domains
+from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.read_sets import writes_in
 from dscheck.model_checking.model.analysis.traversal import has_probabilistic_choice
+from dscheck.model_checking.model.constants import selected_body
 from dscheck.model_checking.model.domains import Id, Int, element_of
 from dscheck.model_checking.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model_checking.model.expressions import (
@@ -26,7 +28,15 @@ from dscheck.model_checking.model.expressions import (
     Read,
 )
 from dscheck.model_checking.model.lowering.bodies.statements import lower_block
-from dscheck.model_checking.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
+from dscheck.model_checking.model.lowering.context import (
+    BOOL,
+    FALSE,
+    TRUE,
+    Lowering,
+    conjunction,
+    disjunction,
+    negation,
+)
 from dscheck.model_checking.model.lowering.network.budgets import budget_variables, faults_left, is_left, spending
 from dscheck.model_checking.model.lowering.network.persistent_messages import (
     after_cutting,
@@ -246,11 +256,14 @@ def _hook_bodies(lowering: Lowering, info: ProcessInfo, kind: OneOf["start", "re
     """
     if kind not in info.hooks:
         return (), ()
+    body = selected_body(info.hooks[kind].body, info.declaration, lowering.configuration.constants)
+    if not body:
+        return (), ()
     scope = own_scope(lowering, info)
     scope.notes.may_wait = kind != "start"
     own = scope.local["self"]
-    plain, torn = bodies(lowering, info.hooks[kind].body, scope)
-    prelude = tick(lowering, info.name, own) if ticks_clock(info.hooks[kind].body, scope.tables) else ()
+    plain, torn = bodies(lowering, body, scope)
+    prelude = _hook_tick(lowering, info, body, scope)
     if scope.notes.sends > 1:
         lowering.broadcasting_hooks.add(info.name)
     if not lowering.configuration.may_crash(info.name):
@@ -267,6 +280,17 @@ def _hook_bodies(lowering: Lowering, info: ProcessInfo, kind: OneOf["start", "re
     for read, value in snapshots.items():
         torn = (LetIn(value.name, read, torn),)
     return (*prelude, *plain), (*prelude, *torn, *_crash_effects(lowering, info, own))
+
+
+def _hook_tick(lowering: Lowering, info: ProcessInfo, body: syntax.Block, scope: LoweringScope) -> Effects:
+    """Tick the logical clock if the body that the constants select for a hook does so."""
+    ticks: Expression = FALSE
+    for variant in ticking_variants(body, info.declaration, scope.tables):
+        tests = ((lower_expression(lowering, condition, scope), truth) for condition, truth in variant)
+        ticks = disjunction(ticks, conjunction(*(test if truth else negation(test) for test, truth in tests)))
+    is_ticking = constant_truth(ticks)
+    effects = () if is_ticking is False else tick(lowering, info.name, scope.local["self"])
+    return (If(ticks, effects, ()),) if effects and is_ticking is None else effects
 
 
 def start_effects(lowering: Lowering, info: ProcessInfo) -> Effects:
