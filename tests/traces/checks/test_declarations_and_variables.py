@@ -122,8 +122,6 @@ VERDICTS = {
         [TIMED_TURNS[0], OBSERVED, TURNS[0] | {"ts": 5}, *TIMED_TURNS[1:]],
         0,
     ),
-    "renewal without a time": ({"lease": 5, **TOTAL}, [TURNS[0], *TURNS], 0),
-    "renewal without a time after another holder": ({"lease": 5, **TOTAL}, [TURNS[0], *TURNS[2:], *TURNS[:2]], 3),
     "operation after a section of its node": (TOTAL, [*TURNS[:3], *CALLS, TURNS[3]], 3),
     "operation before a section of its node": (TOTAL, [TURNS[2], *CALLS, TURNS[3], *TURNS[:2]], 3),
     "operations around a section": (TOTAL, [*CALLS[:2], *TURNS[:2], *CALLS[2:], *TURNS[2:]], 0),
@@ -257,6 +255,16 @@ VERDICTS = {
 @pytest.mark.parametrize(("header", "events", "exit_code"), one_healthy(VERDICTS.values(), 0), ids=VERDICTS)
 def test_verdict(verify, header, events, exit_code):
     report = verify(header, events)
+    assert report.exit_code() == exit_code, str(report)
+
+
+@pytest.mark.parametrize(
+    ("events", "exit_code"),
+    [([TURNS[0], *TURNS], 0), ([TURNS[0], *TURNS[2:], *TURNS[:2]], 3)],
+    ids=["by the holder", "after another holder"],
+)
+def test_renewal_without_a_time(verify, events, exit_code):
+    report = verify({"lease": 5, **TOTAL}, events, assume="untimed-lease")
     assert report.exit_code() == exit_code, str(report)
 
 

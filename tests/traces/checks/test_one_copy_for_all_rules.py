@@ -179,7 +179,6 @@ VERDICTS = {
     "two late copies form a chain": (two_hops(1), 3),
     "the clocks allow that chain": (two_hops(10), 0),
     "drift may prove a causal chain": (drifting_relay(), 3),
-    "an address is no position in a list": ([send("[::a]", vc={"[::a]": 1}), event("[::1]", vc={"[::1]": 1})], 0),
 }
 
 
@@ -187,6 +186,11 @@ VERDICTS = {
 def test_verdict(records, exit_code):
     report = dscheck.verify(records)
     assert report.exit_code() == exit_code, report
+
+
+def test_an_address_is_no_position_in_a_list():
+    records = [send("[::a]", vc={"[::a]": 1}), event("[::1]", vc={"[::1]": 1})]
+    assert dscheck.verify(records, assume="uncompared-receives").exit_code() == 0
 
 
 def test_an_acceptance_says_that_versions_without_a_key_are_apart():
