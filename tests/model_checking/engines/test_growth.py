@@ -171,3 +171,21 @@ def test_bounded_channel_is_not_said_to_grow(spec):
     checked = read_spec(SourceFile("spec.dsc", spec))
     (plan,) = plans_of(checked, {})
     assert growth_of(lower(checked, plan.configuration), is_quick=True) is None
+
+
+def growth_with(text):
+    checked = read_spec(SourceFile("spec.dsc", text))
+    (plan,) = plans_of(checked, {})
+    return growth_of(lower(checked, plan.configuration), is_quick=True)
+
+
+def test_a_kept_message_does_not_fill_a_queue():
+    text = TIMER.replace("Ask\n", "Ask kept\n", 1).replace("Client:", "Client[3]:")
+    assert growth_with(text + "network: order fifo\n") is None
+
+
+def test_no_capacity_is_advised_beside_a_kept_message_in_a_queue():
+    text = TIMER
+    for before, after in KEPT_NOTE.items():
+        text = text.replace(before, after)
+    assert "capacity" not in growth_with(text + "network: order fifo\n").remedy
