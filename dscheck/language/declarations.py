@@ -18,6 +18,13 @@ from dscheck.language.types import Enumeration
 SETTING_GROUPS = ("network", "faults", "timers", "only", "assumptions")
 """Setting names and prefixes that are reserved and cannot name a constant."""
 
+_MERGE = "merge the two, or remove one"
+_ONE_NAME_IN_VARIANTS = (
+    "an action needs a name of its own even in another branch of an `if`; rename it, or keep one action and test the "
+    "constant in its `when` or its body"
+)
+_ONE_HOOK_IN_VARIANTS = "a hook can be repeated only in the branches of one `if`; write one, with the `if`s in its body"
+
 
 @mutable
 class Declarations:
@@ -234,7 +241,7 @@ class _Namespace:
         self._findings = findings
         self._known = {} if known is None else known
 
-    def is_new(self, name: syntax.Identifier, what: str) -> bool:
+    def is_new(self, name: syntax.Identifier, what: str, advice: str = "") -> bool:
         """Declare `name` and return True, or report a duplicate and return False."""
         if name.name in self._known:
             known, first = self._known[name.name]
@@ -244,12 +251,13 @@ class _Namespace:
                 name.span,
                 "choose another name here",
                 related=(Label(first, f"`{name.name}` is already {known}"),),
+                advice=advice,
             )
             return False
         self._known[name.name] = what, name.span
         return True
 
-    def is_first(self, what: str, span: Span, advice: str = "merge the two, or remove one") -> bool:
+    def is_first(self, what: str, span: Span, advice: str = _MERGE) -> bool:
         """Record a construct that may appear only once. Report a repetition and return False."""
         _, first = self._known.setdefault(what, (what, span))
         if first is span:
@@ -291,13 +299,14 @@ def _process_info(process: syntax.Process, findings: Findings) -> ProcessInfo:
                 if state.is_new(name, "a timer"):
                     timers[name.name] = member
             case syntax.Action(_, name):
-                if steps.is_new(name, "an action"):
+                if steps.is_new(name, "an action", _ONE_NAME_IN_VARIANTS if process.conditions else ""):
                     actions[name.name] = member
             case syntax.Helper(name, parameters) | syntax.Function(name, parameters):
                 helpers.is_new(name, "a helper" if isinstance(member, syntax.Helper) else "a function")
                 _check_distinct(findings, (parameter.name for parameter in parameters), "parameter")
             case syntax.Hook(event):
-                if lines.is_first(f"`on {event}`", member.span):
+                advice = _ONE_HOOK_IN_VARIANTS if process.conditions else _MERGE
+                if lines.is_first(f"`on {event}`", member.span, advice):
                     hooks[event] = member
             case syntax.Clock():
                 advice = "a process has one clock; beside `clock physical drift … offset …`, timers measure intervals"

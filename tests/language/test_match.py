@@ -206,3 +206,25 @@ def test_tlc_agrees_on_the_other_forms(tmp_path):
     )
     text = spec_of("pass").replace("final:", "".join(actions) + "final:")
     assert_confirmed(cross_checked(text, None, tmp_path))
+
+
+@pytest.mark.parametrize("test", ["match who:\n  case none: n = 0\n  case _: n = 2", "n = 0 if who == none else 2"])
+def test_a_parameter_that_is_none_in_some_calls_is_advised_a_type(test):
+    helper = f"    def adopt(who):\n{indent(test, ' ' * 8)}\n    action go"
+    text = spec_of("adopt(none)\nchoose p in Peer: adopt(p)").replace("    action go", helper)
+    with pytest.raises(SpecError) as error:
+        read_spec(SourceFile("spec.dsc", text))
+    assert "`who: Peer?`" in error.value.diagnostics[0].help
+    assert outcome_of(text.replace("adopt(who)", "adopt(who: Peer?)"))
+
+
+def test_a_chain_that_shares_a_list_is_advised_two_lists():
+    with pytest.raises(SpecError) as error:
+        read_spec(SourceFile("spec.dsc", spec_of(REFUSED["shared by a chain"][0])))
+    assert "`a = [1], b = [1]`" in error.value.diagnostics[0].help
+
+
+def test_the_test_of_a_case_is_quoted_with_its_subject():
+    text = spec_of("match role, n:\n  case (leader, v) if v == 0: n = 2")
+    [check] = check_text(text, CheckOptions()).checks
+    assert "role, n matches (leader, v) if v == 0" in repr(check)

@@ -275,3 +275,40 @@ def test_tlc_agrees(seed, tmp_path):
     text = random_variants(seed, MODES[seed % 3])[0].replace("expect holds", "expect violates unbreakable")
     text = text.replace("{low,", "{unbreakable, low,") + "invariant unbreakable: true\n"
     assert_confirmed(cross_checked(text, None, tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "advised", "repaired"),
+    [
+        ("action walk", "action jump", "rename it", "action stroll"),
+        (
+            "    timer alarm\n",
+            "    timer alarm\n    if PARTS > 0:\n        on start: n = 1\n",
+            "in its body",
+            "    timer alarm\n",
+        ),
+        ("invariant low:", "if PARTS == 0:\n    invariant low:", "implies", "invariant low: PARTS == 0 implies"),
+        (
+            "    timer",
+            "    var kind: (quick | slow)? = none\n    timer",
+            "enum",
+            "    var kind: Mode? = none\n    timer",
+        ),
+        ("    timer", "    var kind: quick | slow? = none\n    timer", "enum", "    var kind: Mode? = none\n    timer"),
+    ],
+    ids=["action twice", "hook twice", "property", "optional enum", "optional enum without brackets"],
+)
+def test_a_first_draft_gets_advice_that_works(old, new, advised, repaired):
+    with pytest.raises(SpecError) as error:
+        read_spec(SourceFile("spec.dsc", SPEC.replace(old, new)))
+    assert advised in error.value.diagnostics[0].help
+    assert read_spec(SourceFile("spec.dsc", SPEC.replace(old, repaired)))
+
+
+def test_a_comma_is_offered_between_the_lines_of_a_check():
+    text = SPEC.replace("timed},", "timed}")
+    with pytest.raises(SpecError) as error:
+        read_spec(SourceFile("spec.dsc", text))
+    [problem] = error.value.diagnostics
+    assert "comma" in problem.help
+    assert f"{text[: problem.span.start]},{text[problem.span.end :]}" == SPEC

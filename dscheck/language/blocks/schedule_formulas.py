@@ -360,9 +360,10 @@ def _index(scope: FormulaScope, node: syntax.Index) -> Kind | None:
             scope.findings.unknown("DS0701", message, name, node.index.span, scope.lanes)
         case _ if scope.single_schedule:
             message = "the index must be a process name"
-            scope.findings.error(
-                "DS0709", message, node.index.span, advice=f"the processes are {quoted_names(scope.lanes)}"
-            )
+            advice = "this schedule has no processes, so compare whole vectors"
+            if scope.lanes:
+                advice = f"the processes are {quoted_names(scope.lanes)}"
+            scope.findings.error("DS0709", message, node.index.span, advice=advice)
         case _:
             _no_lanes(scope, node.index, "process names differ between schedules")
     if base is None:

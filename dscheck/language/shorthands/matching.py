@@ -304,8 +304,17 @@ class _Body:
             if case.guard is not None:  # It follows `and` even if there is no test, where an effect is refused.
                 guard = self._guard(case.guard, captures)
                 test = syntax.Binary("and", test, guard, span=test.span.to(case.guard.span))
-            branches.append((test, body))
+            branches.append((replace(test, span=self._worded(node, case)), body))
         return syntax.If(tuple(branches), None, span=node.span)
+
+    def _worded(self, node: syntax.Match, case: syntax.Case) -> Span:
+        """Return the location of the test of a case, which explanations quote together with the subject."""
+        words = self._source.words
+        span = case.pattern.span
+        wording = f"{words(node.subject.span)} matches {words(span)}"
+        if case.guard is not None:
+            span, wording = span.to(case.guard.span), f"{wording} if {words(case.guard.span)}"
+        return replace(span, wording=wording)
 
     def _is_exhaustive(self, node: syntax.Match) -> bool:
         """Return whether the last case has the enum values that the others leave, so that no path skips all cases."""

@@ -34,6 +34,8 @@ _HOW_TO_ASSIGN = (
     "write the assignment as a statement of its own; a function with statements begins with a colon, as in "
     "`def advance(): last += 1`"
 )
+_OPTIONAL_ENUM = re.compile(r"\(?(?P<values>[A-Za-z_]\w*(?: *\| *[A-Za-z_]\w*)+)\)? *\?")
+_SETTING = re.compile(r"[ \t]+(?P<name>(?!expect\b)[A-Za-z_][\w.]*) *(?:=(?!=)|in\b)")
 _ADVICE = {";": "put each statement on its own line", "\\": _HOW_TO_CONTINUE}
 MEMBER_STARTS = frozenset({"VAR", "TIMER", "ACTION", "ON"})
 STATEMENT_STARTS = frozenset(
@@ -119,6 +121,8 @@ def explain(lark: Lark, error: UnexpectedToken | ParseError, text: str, chunk: C
         or diagnose_docstring(text, at)
         or diagnose_omitted_feature(text, at)
         or _diagnose_temporal_chain(text, chunk, at)
+        or _diagnose_optional_enum(text, at)
+        or _diagnose_settings_without_comma(text, chunk, at)
         or _diagnose_operator(lark, text, chunk, at)
     )
     if sign:
@@ -162,6 +166,28 @@ def _diagnose_escaped_quote(text: str, chunk: Chunk, at: int) -> Diagnostic | No
         return None
     remedy = "write `'`, which matches a single or a double quote"
     return Diagnostic("DS0102", '`\\"` is not allowed here', Span(escape, escape + 2), "ends the template", help=remedy)
+
+
+def _diagnose_optional_enum(text: str, at: int) -> Diagnostic | None:
+    """Diagnose `(a | b)?` or `a | b?`."""
+    for found in _OPTIONAL_ENUM.finditer(text, text.rfind("\n", 0, at) + 1, text.find("\n", at)):
+        if found.start() <= at < found.end():
+            advice = f"declare `enum Kind = {found['values']}` at the top level, and write `Kind?` here"
+            return Diagnostic("DS0101", "only a named enum can be optional", Span(*found.span()), help=advice)
+    return None
+
+
+def _diagnose_settings_without_comma(text: str, chunk: Chunk, at: int) -> Diagnostic | None:
+    """Diagnose a check that has a setting on each line, and no comma between them."""
+    start = text.rfind("\n", 0, at) + 1
+    setting = _SETTING.match(text, start)
+    if chunk.word != "check" or setting is None or at > setting.end():
+        return None
+    end = _code_end(text, chunk, start)
+    if text[end - 1] in ",:" or "expect" in text[chunk.span.start : end].split():
+        return None
+    message = "the settings of a check need commas between them, also on separate lines"
+    return Diagnostic("DS0101", message, Span(end, end), "expected `,`", help="end this line with a comma")
 
 
 def _diagnose_temporal_chain(text: str, chunk: Chunk, at: int) -> Diagnostic | None:

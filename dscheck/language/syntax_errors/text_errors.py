@@ -197,6 +197,13 @@ def not_a_declaration(text: str, chunk: Chunk) -> Diagnostic | None:
         message = "expected a declaration"
         label = "not a keyword"
         advice = _declarations()
+    elif chunk.word in ("if", "elif", "else"):
+        message = f"`{chunk.word}` cannot switch declarations at the top level"
+        label = "this line is at the top level"
+        advice = (
+            "for a property, write `CONDITION implies …`, or select it with `only` in a check; for a constant, write "
+            "`a if CONDITION else b`; around actions, handlers or statements, indent it"
+        )
     elif chunk.word in MEMBERS | STATEMENTS:
         place = "a process" if chunk.word in MEMBERS else "the body of an action or handler"
         message = f"`{chunk.word}` belongs inside {place}"

@@ -278,6 +278,8 @@ class _Analysis:
                 return f"change `{entry}` itself, or assign the changed value to `{entry}` right afterwards"
             case syntax.Name(name):
                 return f"change `{name}` itself; only if it should stay as it is, assign `{name}.copy()`"
+        if (value := self._ctx.source.slice(link.value)).startswith(("[", "{")):  # as in `a = b = []`
+            return f"give each name its own `{value}`, as in `a = {value}, b = {value}`"
         copy = "`var x = …`, with a new name"
         return f"change the original itself; only if it should stay as it is, first make a deep copy: {copy}"
 

@@ -166,8 +166,11 @@ def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: 
             advice = "use `in` to test membership"
         case _:
             advice = ""
+    annotation = _optional_parameter(ctx, left, right)
+    advice = annotation or advice
     if isinstance(node, syntax.PatternTest):  # Its subject may have no text of its own.
-        ctx.findings.error(code, f"this pattern cannot match {phrase(left)}", other.span, advice="remove or correct it")
+        advice = annotation or "remove or correct it"
+        ctx.findings.error(code, f"this pattern cannot match {phrase(left)}", other.span, advice=advice)
         return
     ctx.findings.error(
         code,
@@ -176,6 +179,29 @@ def _check_equality(ctx: Context, node: syntax.Comparison, position: int, left: 
         f"{phrase(left)} `{operator}` {phrase(right)} is always {always}",
         advice=advice,
         note=note,
+    )
+
+
+def _optional_parameter(ctx: Context, left: Type, right: Type) -> str:
+    """Advise a type for a parameter that has none, if only this call may be the reason that a side is never `none`."""
+    known = ctx.declarations
+    helpers = (helper for of_process in known.helpers.values() for helper in of_process.values())
+    callees: list[syntax.Function | syntax.Helper] = [*known.functions.values(), *known.process_functions.values()]
+    callees += helpers
+    untyped = (
+        parameter.name.name
+        for callee in callees
+        if id(callee) in ctx.active[-1:]
+        for parameter in callee.parameters
+        if parameter.type is None
+    )
+    names = [name for name in untyped if name in ctx.locals and ctx.locals[name].type in (left, right)]
+    if not names or Nothing() not in (left, right):
+        return ""
+    written = describe(right if left == Nothing() else left)
+    return (
+        f"`{names[0]}` has no type, so each call is checked with that of its own argument; if `{names[0]}` is `none` "
+        f"in some calls, declare it as `{names[0]}: {written}?`"
     )
 
 

@@ -96,6 +96,8 @@ def infer_binary(ctx: Context, node: syntax.Binary, expected: Type | None) -> Ty
 def _check_boolean_operand(ctx: Context, operand: syntax.Expression, actual: Type, whole: syntax.Binary) -> None:
     if isinstance(actual, Int | Set | Map | List) or (isinstance(actual, Optional) and actual.inner != Bool()):
         message = f"outside a condition, `{whole.operator}` takes only Booleans"
+        if whole.operator == "or":
+            message += ", or an optional value first"
         advice = f"for a Boolean, write `bool({ctx.text(operand)})`; for a default, write `a if … else b`"
         if isinstance(actual, Optional):
             advice = f"test `{ctx.text(operand)} != none`; for a default, write `a if a != none else b`"
