@@ -303,12 +303,21 @@ def _check_clocks(trace: Trace) -> TraceFinding:
         return _undecided(fault_in_doubt, counts) if fault_in_doubt else rejected(CHECK, fault, counts, data)
     if not (subjects := tuple(name for name in _SUBJECTS if name in counts)):
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NOTHING_RECORDED, counts=counts)
-    if "messages" not in counts and (uncompared := _uncompared_messages(trace, counts)):
+    has_compared = "messages" in counts or _compares_with_several_senders(trace, matching)
+    if not has_compared and (uncompared := _uncompared_messages(trace, counts)):
         doubts.append(uncompared)
     evidence = Evidence(len(trace.events), subjects)
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
     assumptions = (Assumption(AssumptionKind.SCOPE, f"{text[0].upper()}{text[1:]}.") for text in unchecked)
     return with_doubts(accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence), *doubts)
+
+
+def _compares_with_several_senders(trace: Trace, matching: Matching) -> bool:
+    """Return whether a receive and all its possible sends have clocks, as when nodes relay a message under one id."""
+    if not matching.candidates:
+        return False
+    has_clock = with_clocks(packed(trace.events))
+    return any(has_clock[got] and all(has_clock[at] for at in sends) for got, sends in matching.candidates.items())
 
 
 def _uncompared_messages(trace: Trace, counts: Mapping[str, int]) -> Omission | None:

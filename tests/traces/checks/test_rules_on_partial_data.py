@@ -59,6 +59,7 @@ ACROSS_AN_INSTANT = [
 ]
 HELD_BEFORE = [acquire("b", 5), release("a", 5), release("b", 9)]
 LONG_SECTION = [acquire("a"), event("a", 0), event("a", 900), release("a"), send("a"), receive("b"), acquire("b")]
+VECTOR_SENDS = [send("a", vc={"a": 1}), send("b", vc={"b": 1})]
 FAR_HYBRID = [event("a", 100, hlc=[9000, 0])]
 UNCERTAIN_HYBRID = [send("a", 100, hlc=[100, 0], ts_err=50), receive("b", 60, hlc=[100, 1], ts_err=0)]
 EARLY_READ = [event("b", 0, f="get", vv={"a": 1}), event("a", 1000, f="put", vv={"a": 1})]
@@ -108,7 +109,22 @@ VERDICTS = {
     "early acquire beside an instant section": ("mutual-exclusion", ACROSS_AN_INSTANT, {}, "unknown"),
     "early acquire of a lock held before the trace": ("mutual-exclusion", HELD_BEFORE, {}, "unknown"),
     "lease outlasted by neighbours": ("mutual-exclusion", LONG_SECTION, {"lease": 100}, "rejected"),
-    "lease kept by neighbours": ("mutual-exclusion", LONG_SECTION, {"lease": 1000}, "accepted"),
+    "lease kept by neighbours": ("mutual-exclusion", LONG_SECTION, {"lease": 1000}, "unknown"),
+    "lease assumed kept": ("mutual-exclusion", LONG_SECTION, {"lease": 1000, "assume": "untimed-lease"}, "accepted"),
+    "clock beyond one of two senders": (
+        "causality",
+        [send("a", lc=1), send("b", lc=5), receive("c", lc=2)],
+        {},
+        "accepted",
+    ),
+    "clock behind two senders": ("causality", [send("a", lc=3), send("b", lc=5), receive("c", lc=2)], {}, "rejected"),
+    "vector without either sender": ("causality", [*VECTOR_SENDS, receive("c", vc={"c": 1})], {}, "rejected"),
+    "one of two senders without a clock": (
+        "causality",
+        [send("a"), send("b", lc=5), receive("c", lc=2)],
+        {},
+        "unknown",
+    ),
     "far hybrid clock": ("causality", FAR_HYBRID, {}, "unknown"),
     "far hybrid clock with ts_err": ("causality", [FAR_HYBRID[0] | {"ts_err": 1}], {}, "rejected"),
     "far hybrid clock among unrelated clocks": ("causality", FAR_HYBRID, {"drift_ppm": 100}, "accepted"),
@@ -138,7 +154,7 @@ def test_total_order_against_sequence_numbers_does_not_separate_sections():
 
 def test_lease_without_timestamps_is_reported_as_unchecked():
     result = verify("mutual-exclusion", [acquire("a"), release("a"), acquire("b")], {"order": "total"}, lease=5)
-    assert [one.kind for one in result.findings[0].assumptions] == ["scope"]
+    assert (result.outcome, [one.name for one in result.findings[0].doubts]) == ("unknown", ["untimed-lease"])
 
 
 @pytest.mark.parametrize(("skew", "option"), [(50, "--skew"), (0, "--order")])
