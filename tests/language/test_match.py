@@ -228,3 +228,8 @@ def test_the_test_of_a_case_is_quoted_with_its_subject():
     text = spec_of("match role, n:\n  case (leader, v) if v == 0: n = 2")
     [check] = check_text(text, CheckOptions()).checks
     assert "role, n matches (leader, v) if v == 0" in repr(check)
+
+
+def test_a_reversed_range_is_not_sorted():
+    tables = read_spec(SourceFile("spec.dsc", spec_of(HOLDING["reversed range"]))).tables
+    assert "sorted" not in repr(list(tables.core.values()))

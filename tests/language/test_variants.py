@@ -184,10 +184,21 @@ def test_a_hook_that_is_switched_on_ticks():
 
 
 def test_a_switched_off_quorum_has_no_threshold():
-    text = SPEC.replace("message Done", "message Done, Vote")
-    text = text.replace("send Done", "send Vote to self\n            send Done")
-    text = text.replace("        if PARTS > 0:", "        if PARTS > 0:\n            on (1 / PARTS) Vote: n = 0")
-    assert [check.met for check in check_text(text, CheckOptions(checks=("jumps",))).checks] == [True]
+    text = """protocol Votes
+const K = 0
+message Vote
+process Node[2]:
+    var done = false
+    on start:
+        send Vote to Node
+    if K > 0:
+        on (2 / K) Vote: done = true
+    else:
+        on 1 Vote: done = true
+final: all(p.done for p in Node)
+check both: K in {0, 1} expect holds
+"""
+    assert [check.met for check in check_text(text, CheckOptions()).checks] == [True, True]
 
 
 @needs_tlc

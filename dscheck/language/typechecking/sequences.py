@@ -143,7 +143,7 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
         return _range(ctx, form, node.arguments, expected)
     operands = node.arguments[:1] if name == "enumerate" else node.arguments
     if name == "reversed":
-        operands = (_ascending(ctx, *operands),)
+        operands = (_ascending(ctx, form, *operands),)
     if not all(_is_sequence(ctx, operand, name) for operand in operands):
         return Unknown()
     if not (expected and isinstance(plain(expected), List)) and not isinstance(node, syntax.BuiltinCall):
@@ -160,11 +160,14 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
     return form.infer(form.listed(syntax.TupleOf(tuple(elements), span=node.span), binder, is_in_all))
 
 
-def _ascending(ctx: Context, operand: syntax.Expression) -> syntax.Expression:
+def _ascending(ctx: Context, form: Template, operand: syntax.Expression) -> syntax.Expression:
     """Return the list of the members of a set if they have an order, and otherwise the operand."""
     actual = infer_unwrapped(ctx, operand)
     if isinstance(actual, Set) and has_order(actual.element, ctx.declarations.ordered_types):
-        listed = syntax.builtin_call("sorted", operand, span=operand.span)
+        listed: syntax.Expression = syntax.builtin_call("sorted", operand, span=operand.span)
+        if isinstance(operand, syntax.Interval):  # It is visited in ascending order, without a sort.
+            binder, number = form.each("number", operand)
+            listed = form.listed(number(), binder)
         ctx.tables.discarded.append(listed)  # It must stay alive even if no expansion is made.
         return listed
     return operand
