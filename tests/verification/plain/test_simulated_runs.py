@@ -8,7 +8,7 @@ import dscheck
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators import plain_traces
-from tests.support.generators.plain_traces import CONTAINERS, GROUPED_BY_NODE
+from tests.support.generators.plain_traces import CONTAINERS, GROUPED_BY_NODE, NODES
 
 TOPICS = ("lock", "leader", "leader with terms", "lc", "lc with ids", "vc", "vc with ids")
 
@@ -24,6 +24,18 @@ def simulated(random, topic, is_faulty):
     return run, "causality", not plain_traces.has_matching(run, topic[:2])
 
 
+def has_standing_clock(run, clock):
+    """Return whether some event leaves its node's own count as it was."""
+    counts = dict.fromkeys(NODES, 0)
+    for event in run:
+        node = event["node"]
+        count = event["lc"] if clock == "lc" else event["vc"][NODES.index(node)]
+        if count == counts[node]:
+            return True
+        counts[node] = count
+    return False
+
+
 def compare(topic, seed, folder):
     random = Random(f"{topic} {seed}")
     is_faulty, has_times = bool(seed % 2), random.random() < 0.6
@@ -35,8 +47,10 @@ def compare(topic, seed, folder):
         for name, text in write(records, node_key).items():
             (folder / container / name).write_text(text, "utf-8")
         inputs[container] = folder / container
+    # A violation must be found without this statement.
+    needs_ticks = check == "causality" and not shows_violation and has_standing_clock(run, topic[:2])
     for container, given in inputs.items():
-        report = dscheck.verify(given, context=0)
+        report = dscheck.verify(given, context=0, ticks="some" if needs_ticks else None)
         assert not report.errors, f"{container}\n{report}"
         (result,) = report.traces
         (finding,) = [finding for finding in result.answered if finding.check == check]
