@@ -5,6 +5,7 @@ import re
 import stat
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
+from itertools import islice
 from pathlib import Path
 
 import click
@@ -91,8 +92,11 @@ class OutputFile:
         """Return whether `logs/*` or `log.*` would list this file, and then logs among `files`."""
         logs = (file.resolve() for file in files if file.suffix not in _NO_LOGS)
         names = [log.name.casefold() for log in logs if log.parent == self.path.parent]
-        if len(names) == 1 and self.path.suffix.lower() in _USUAL_OUTPUTS:  # as in `verify run.log -o out.txt`
-            return False
+        if len(names) == 1 and self.path.suffix.lower() in _USUAL_OUTPUTS:
+            # `verify run.log -o out.txt` looks like a glob only if the folder has nothing else.
+            visible = (path for path in self.path.parent.iterdir() if not path.name.startswith("."))
+            if self.path.suffix == ".map" or len(list(islice(visible, 3))) > 2:
+                return False
         return bool(names) and self.path.name.casefold() < min(names)
 
     def write(self, text: str) -> None:

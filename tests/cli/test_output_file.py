@@ -37,6 +37,7 @@ def write(*names):
         ("app.log", "app.log.1"),
         ("app.log", "app.log-20250314.gz"),
         ("client.out", "n1.log"),
+        ("client.txt", "server.log"),
         ("log.n1", "log.n2"),
         ("n1.log", "more/n2.log"),
     ],
@@ -61,7 +62,7 @@ def test_saved_report_is_not_written_over_another_json_file(dscheck):
 
 @pytest.mark.parametrize(("name", "text"), [("old.log", ""), ("a.txt", "notes\n"), ("old.out", "notes\n")])
 def test_empty_file_or_one_with_another_suffix_is_replaced(dscheck, name, text):
-    write("n1.log")
+    write("n1.log", "other.log")
     Path(name).write_text(text, "utf-8")
     assert dscheck("verify", "n1.log", "-o", name)[0] == 1
     assert "REJECTED" in Path(name).read_text("utf-8")
