@@ -153,3 +153,20 @@ def test_two_processes_that_both_never_enter_are_in_doubt(guard, exit_code):
     text = f"protocol Pair\nshared var turn: 0..2 = 0\nprocess A:\n{first}process B:\n{second}"
     report = dscheck.check_text(f"{text}invariant mutex: not (A.st == cs and B.st == cs)\n")
     assert report.exit_code() == exit_code, report.text
+
+
+@pytest.mark.parametrize(("sizes", "exit_code"), [("3..4", 3), ("2..3", 0)])
+def test_only_a_larger_member_makes_up_for_a_vacuous_one(sizes, exit_code):
+    text = f"""protocol OddMajority
+const N = 3
+process Node[N]:
+    var voted: bool = false
+    var leads: bool = false
+    action vote:
+        voted = true
+    action lead when 2 * count(n in Node if n.voted) == N + 1:
+        leads = true
+invariant elected: forall n in Node: n.leads implies any(m.voted for m in Node)
+check sizes: N in {sizes} expect holds
+"""
+    assert dscheck.check_text(text).exit_code() == exit_code

@@ -7,6 +7,7 @@ Nobody queues at `N = 1`, but the check examines the property at 2 and 3, so tha
 absence of a doubt is no evidence: `count(c in Client if c.inside) <= 1` has none at `N = 1`, where it cannot be false.
 """
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -101,5 +102,17 @@ def weighed(result: CheckResult, own: Coverage, others: Sequence[Coverage]) -> C
 
 
 def _examines(other: Coverage, name: str, own: Coverage) -> bool:
-    """A member does not count if it switches off a part of the property that is on in the doubted one."""
+    """Return whether another member makes up for the doubted one.
+
+    It does not if it switches off a part of the property that is on there. Nor does a smaller member: if three nodes
+    elect a leader and four never do, the quorum is wrong.
+    """
+    if _is_smaller(other.member, own.member):
+        return False
     return name in other.examined and all(prop != name for prop, _ in other.premises_off - own.premises_off)
+
+
+def _is_smaller(member: str, other: str) -> bool:
+    """Return whether the numbers of `sizes[N=3]` are below those of `sizes[N=4]`."""
+    own, others = ([int(text) for text in re.findall(r"=(\d+)", name)] for name in (member, other))
+    return own != others and all(one <= bound for one, bound in zip(own, others, strict=False))
