@@ -20,6 +20,7 @@ from dscheck.traces.rules.evaluating.columns import Log
 from dscheck.traces.wording.event_descriptions import shortened
 
 _LABELLED_NUMBER = lazy_pattern(r"(?![a-fA-F]+\d|-\d)(\D+)\d+")  # `ab12` may be hexadecimal.
+_REPRESENTATION = lazy_pattern(r"""(?:b["']|[A-Z]\w*\()(.+)""")  # `b'report'`, `UUID('3b7d')` or `Some(41)`
 _WRAPPING = "\"'`<>[](){}#.,;:"
 _REMEDY = "If they can name one thing, capture both in the same form, as `order ORD-{id}` and `order {id}` do."
 
@@ -52,6 +53,7 @@ def _examples(own: Collection[str], others: Collection[str]) -> tuple[str, str] 
 
 
 def _plain(value: str) -> str:
-    """Return an id without its quotes, its case, its inner dashes and its leading zeros."""
-    text = value.strip(_WRAPPING).casefold()
+    """Return an id without its quotes or constructor, its case, its inner dashes and its leading zeros."""
+    wrapped = _REPRESENTATION.fullmatch(value)
+    text = (wrapped[1] if wrapped else value).strip(_WRAPPING).casefold()
     return (text[:1] + text[1:].replace("-", "").replace("_", "")).lstrip("0")

@@ -16,8 +16,12 @@ from dscheck.traces.logs.syntax.files.sources import Rewritten
 from dscheck.verification.binding.plain.alternatives import Alternatives
 from dscheck.verification.binding.plain.binding import Binding
 
-_REFUSAL = lazy_pattern(r"(?i)reject|refus|den[iy]|ignor|drop|discard|stale|fenced|outdated|too.(?:old|low)")
-_FAILURE = lazy_pattern(r"(?i)^(?=.*(?:fail|false|error|expired|invalid|abort|block|\bnot\b)).*(?:token|writ|fenc)")
+_STALENESS = lazy_pattern(r"(?i)stale|fenced|outdated|too.(?:old|low)|conflict|^\W*(?:reject|refus|den[iy])\w*\W*$")
+# `connection refused` is in almost every log of a test with faults, so such a word must concern a write.
+_FAILURE = lazy_pattern(
+    r"(?i)^(?=.*(?:reject|refus|den[iy]|ignor|drop|discard|skip|fail|false|error|expired|invalid|abort|block|\bnot\b))"
+    r".*(?:token|epoch|writ|fenc|updat)"
+)
 _ONE_TOKEN = Doubt(
     Cause.VACUOUS,
     "No lock has writes with two tokens, and no write is refused, so no token could have been stale.",
@@ -35,7 +39,7 @@ def single_token(finding: TraceFinding, unread: Iterable[str], mentioned: Collec
     tokens = finding.counts["tokens"]
     if tokens > finding.counts.get("locks", 1) or len(mentioned) > tokens:
         return
-    if not any(_REFUSAL.search(text) or _FAILURE.search(text) for text in unread):
+    if not any(_STALENESS.search(text) or _FAILURE.search(text) for text in unread):
         yield Alternative(_ONE_TOKEN, name=DoubtName.ONE_TOKEN)
 
 

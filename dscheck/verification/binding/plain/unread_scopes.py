@@ -7,6 +7,8 @@ Only a key called `index`, `group` or `lock` is read as such. `shard` may be the
 Likewise `command` may be the entry, and `accepted=false` may say that a write was refused.
 """
 
+from collections import Counter
+
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.stated_meanings import stated_key
 from dscheck.traces.events.stated_values import REFUSAL, text_of
@@ -54,7 +56,7 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
         return
     keys = [key for key in varying_keys(binding.recognition, ()) if _may_hold_entry(key)]
     if _is_digest(stated):  # It covers the command, whereas `cmd` may be just `SET`. But it need not cover the state.
-        keys = list(filter(_is_digest, keys))
+        keys = [key for key in keys if _is_digest(key) and not _is_constant_at_each_node(key, topic, binding)]
     for key in keys[:_MAX_ENTRY_KEYS]:
         suggestion = Suggestion(f"`{key}` is the entry", fields={"entry": key})
         problem = f"The nodes differ in `{key}`, which is not compared."
@@ -65,6 +67,16 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
             yield checked(problem, suggestion, remedy, name=DoubtName.UNCOMPARED_KEY)
         else:
             yield checked(problem, suggestion, "If it is not the entry, pass --field entry=null.")
+
+
+def _is_constant_at_each_node(key: str, topic: Topic, binding: Binding) -> bool:
+    """Return whether a key describes the node, as `config_hash` does. That shows only if all have several entries."""
+    nodes = binding.recognition.nodes.names
+    column = next((one for one in binding.recognition.survey.logged if one.source == key), None)
+    if column is None:
+        return False
+    counts = Counter((nodes.get(row), str(column.values.get(row))) for row in topic.rows)
+    return min(counts.values()) > 1 and len(counts) == len({node for node, _ in counts})
 
 
 def _is_digest(key: str) -> bool:
