@@ -13,10 +13,14 @@ from traceback import walk_stack
 _sessions: list[tuple[bool | None, Path]] = []  # A test may run pytest again in its own process.
 
 
-def enter_session(setting: bool | None, folder: Path) -> Callable[[], object]:
+def enter_session(setting: bool | None, folder: Path) -> Callable[[], None]:
     """Apply pytest's setting, or else that of the project around `folder`. Return the function that undoes this."""
     _sessions.append((setting, folder))
-    return _sessions.pop
+    return _leave_session
+
+
+def _leave_session() -> None:
+    _sessions.pop()
 
 
 def is_strict(given: object = None) -> bool:

@@ -157,7 +157,7 @@ def _release_during_other_hold(trace: Trace, is_lone: Marks) -> tuple[Event, Eve
             return None
     if events.marks("time")[steps].all() and not is_declared_total(trace):
         # At equal times, a release is taken to precede an acquire.
-        is_acquire = [bool(holds[at]) for at in steps]
+        is_acquire = np.array([bool(holds[at]) for at in steps], dtype=bool)
         steps = steps[np.lexsort((is_acquire, events.numbers("time")[steps]))]
     acquires: dict[str, int] = {}  # of the present hold of each lock
     ended: dict[str, int] = {}  # the latest release of each node

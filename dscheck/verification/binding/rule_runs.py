@@ -157,8 +157,8 @@ def without_rule_constants(options: VerifyOptions, rules: RuleFile) -> VerifyOpt
     """
     for name in options.constants:
         if name not in rules.constants and not may_use_spec(options, rules):
-            others = f"its constants are {', '.join(rules.constants)}" if rules.constants else "remove it"
-            raise WrongQuestion(f"{rules.path} has no constant `{name}`", hint(name.upper(), rules.constants, others))
+            known = f"its constants are {', '.join(rules.constants)}" if rules.constants else "remove it"
+            raise WrongQuestion(f"{rules.path} has no constant `{name}`", hint(name.upper(), rules.constants, known))
     if not (options.constants and rules.constants):
         return options
     if not _specs(options) and CONFORMANCE in options.checks:  # The headers name the specs, which are not known yet.

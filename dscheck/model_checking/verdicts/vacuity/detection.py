@@ -103,7 +103,7 @@ def _false_premises(system: System, exploration: Exploration, switches: Switches
             problem = "`quiet` is never true" if text == "quiet" else f"its left side `{left}` is never true"
             unreachable = f"if it is meant to be unreachable, state `not ({left})` instead of the implication"
             remedy = f"look for the step that should make it true; {unreachable}\n{remedy}"
-        yield doubt(kind, f"{name}: {problem}", system.source.line_of(item and item.span), remedy, [name])
+        yield doubt(kind, f"{name}: {problem}", system.source.line_of(item.span if item else None), remedy, [name])
 
 
 def _without_instances(system: System) -> Iterator[Caution]:
