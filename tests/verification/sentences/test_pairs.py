@@ -16,13 +16,14 @@ NEED_CORRECTIONS = (
     "lock_tracing_rust_fields",
     "vector_korean",
 )
+ONE_TURN_EACH = ("lock_granted", "lock_redis", "lock_spq")  # Without times, they may be concatenated logs.
 LOOKALIKES = sorted(folder.name for folder in CASES.glob("lookalike_*"))
 
 
 @pytest.mark.parametrize(("name",), tiered(default(name) if name in QUICK else (name,) for name in STATED))  # noqa: PT006
 def test_stated_templates_give_both_verdicts(name):
     assert verified(CASES / name / "healthy", STATED[name]).exit_code() == 0
-    assert verified(CASES / name / "faulty", STATED[name]).exit_code() == 1
+    assert verified(CASES / name / "faulty", STATED[name].removesuffix(" --order total")).exit_code() == 1
 
 
 @pytest.mark.parametrize(
@@ -33,7 +34,8 @@ def test_the_drafted_command_gives_both_verdicts(name):
     for twin, code in (("healthy", 0), ("faulty", 1)):
         report = verified(CASES / name / twin)
         assert report.exit_code() in (2, 3)
-        assert followed(report).exit_code() == code
+        needs_order = twin == "healthy" and name in ONE_TURN_EACH
+        assert followed(report, "--order total" if needs_order else "").exit_code() == code
 
 
 @pytest.mark.second_tier
