@@ -81,10 +81,13 @@ class Verifier:
     def _parse(self, arguments: Sequence[str]) -> VerifyOptions:
         return self._parse_once(tuple(arguments))
 
-    def templates(self, arguments: Sequence[str], *, has_trace: bool) -> tuple[Template, ...]:
+    def templates(self, arguments: Sequence[str], set_names: Sequence[str], *, has_trace: bool) -> tuple[Template, ...]:
         """Validate the options and the files that they name, and return the line patterns of the events.
 
         Those are the events of the rule file, and the meanings to which `--word` gives a template.
+
+        Args:
+            set_names: the constants that the user sets. `require_constants` refuses those that nothing has.
 
         Raises:
             UserError: an option is invalid.
@@ -100,7 +103,12 @@ class Verifier:
             remedy = "paths in the file are relative to it; `dscheck examples lock_rules` copies a rule file"
             raise UserError(f"cannot read {options.rules}: {(error.strerror or '').lower()}", remedy) from None
         if tuple(arguments) not in self._tried:  # All rows of a sweep may have the same options.
-            self._try_on_empty_log(options, has_trace=has_trace)
+            tried = options
+            if rules and not may_use_spec(options, rules.rules):
+                unknown = set(set_names) - rules.rules.constants.keys()
+                kept = {name: value for name, value in options.constants.items() if name not in unknown}
+                tried = replace(options, constants=kept)
+            self._try_on_empty_log(tried, has_trace=has_trace)
             self._tried.add(tuple(arguments))
         return templates_of_run(rules, options, has_trace=has_trace)
 
