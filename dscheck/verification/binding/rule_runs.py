@@ -16,10 +16,13 @@ from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
+from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import NOTHING, Trace
+from dscheck.traces.events.header_fields import FORMAT_FAMILY
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of, with_mapped_settings
+from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.run_logs import has_run_log
 from dscheck.traces.logs.templates.reader import RuleReader
@@ -149,14 +152,26 @@ def may_use_spec(options: VerifyOptions, rules: RuleFile | None) -> bool:
     return bool(_specs(options)) or CONFORMANCE in options.checks or mapping_may_name_spec
 
 
-def without_rule_constants(options: VerifyOptions, rules: RuleFile) -> VerifyOptions:
+def _header_names_spec(source: str | Trace) -> bool:
+    if isinstance(source, Trace):
+        return source.header.spec is not None
+    try:
+        first_line = open_source(source).head.lstrip().partition("\n")[0]
+    except TraceError:  # The readers report it.
+        return False
+    return FORMAT_FAMILY in first_line and '"spec"' in first_line
+
+
+def without_rule_constants(sources: Sequence[str | Trace], options: VerifyOptions, rules: RuleFile) -> VerifyOptions:
     """Return the options without the overrides that only the rule file has a constant for.
 
     Raises:
         WrongQuestion: an override names no constant of the rule file, and no spec can have it.
     """
-    for name in options.constants:
-        if name not in rules.constants and not may_use_spec(options, rules):
+    name = next((name for name in options.constants if name not in rules.constants), None)
+    if name is not None and not may_use_spec(options, rules):
+        reads_header = asks_for_other_checks(options) and not (options.checks or rules.has_fields)
+        if not (reads_header and any(map(_header_names_spec, sources))):
             known = f"its constants are {', '.join(rules.constants)}" if rules.constants else "remove it"
             raise WrongQuestion(f"{rules.path} has no constant `{name}`", hint(name.upper(), rules.constants, known))
     if not (options.constants and rules.constants):

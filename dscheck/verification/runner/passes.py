@@ -101,7 +101,7 @@ def _by_rules_and_checks(
         rules = rule_run_for(sources, options)
     except (OSError, SpecError) as error:
         return TraceReport(version(), (), tuple(spec_errors(error, str(options.rules))))
-    options = replace(without_rule_constants(options, rules.rules), words=rules.renames)
+    options = replace(without_rule_constants(sources, options, rules.rules), words=rules.renames)
     if rules.rules.has_fields:  # Some template has an `as`, so the checks read the same events as the rules.
         return verify_in_one_pass(sources, options, observer, rules)
 

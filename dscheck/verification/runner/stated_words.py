@@ -68,7 +68,7 @@ def verify_with_words(sources: Sequence[str | Trace], options: VerifyOptions, ca
     if not has_separate_checks(rules, options):
         return _with_uncaptured_terms(verify_with_recognition(sources, options, call), sources, rules, call)
     reading = options.reading.with_run(presumes_one_run=True)
-    of_checks = without_rule_constants(options, rules.rules)
+    of_checks = without_rule_constants(sources, options, rules.rules)
     of_checks = replace(of_checks, rules=None, words={**rules.renames, **rules.meanings}, reading=reading)
     of_rules = options
     if rules.rules.has_fields and (stated := _stated_checks(rules)):

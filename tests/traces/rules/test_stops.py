@@ -1,8 +1,10 @@
 """`cut_short`, empty sets, the constants of a rule file, and the aliases of nodes."""
 
+import json
 import re
 import subprocess
 import sys
+from contextlib import nullcontext
 
 import pytest
 
@@ -133,6 +135,20 @@ def test_override_may_belong_to_the_spec_the_rules_or_both(tmp_path, constants, 
 def test_override_that_names_no_constant_is_refused(tmp_path, rules):
     with pytest.raises(UserError, match="OTHER"):
         verified(tmp_path, BUSY, rules, constants={"OTHER": 1})
+
+
+@pytest.mark.parametrize(("spec", "is_refused"), [({"spec": "p.dsc"}, False), ({}, True)], ids=["spec", "no spec"])
+def test_override_beside_rules_may_name_a_constant_of_the_spec_of_a_header(tmp_path, spec, is_refused):
+    events = [{"node": "Node[1]", "action": "ask", "lc": clock} for clock in (1, 2)]
+    records = [{"format": "dscheck-trace/1", "order": "total", **spec}, *events]
+    trace, rules = tmp_path / "run.jsonl", tmp_path / "rules.dsc"
+    trace.write_text("".join(f"{json.dumps(record)}\n" for record in records), "utf-8")
+    rules.write_text("rule few: count(e in ask) <= 3\n", "utf-8")
+    (tmp_path / "p.dsc").write_text(SPEC, "utf-8")
+    with pytest.raises(UserError, match="no constant `N`") if is_refused else nullcontext():
+        report = dscheck.verify(trace, rules=rules, ticks="every", constants={"N": 2})
+        outcomes = {finding.check: finding.outcome for finding in report.traces[0].findings}
+        assert (report.outcome, outcomes["conformance"]) == ("accepted", "accepted"), str(report)
 
 
 def test_sidecar_sets_a_constant(tmp_path):
