@@ -159,14 +159,22 @@ def test_two_processes_that_both_never_enter_are_in_doubt(guard, exit_code):
 def test_only_a_larger_member_makes_up_for_a_vacuous_one(sizes, exit_code):
     text = f"""protocol OddMajority
 const N = 3
+shared var votes: 0..N = 0
 process Node[N]:
     var voted: bool = false
     var leads: bool = false
-    action vote:
+    action vote when not voted:
         voted = true
-    action lead when 2 * count(n in Node if n.voted) == N + 1:
+        votes += 1
+    action lead when 2 * votes == N + 1:
         leads = true
 invariant elected: forall n in Node: n.leads implies any(m.voted for m in Node)
 check sizes: N in {sizes} expect holds
 """
     assert dscheck.check_text(text).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(("text", "exit_code"), [(LOCK, 0), (NO_GRANT, 3)])
+def test_unreached_values_are_sought_under_a_constraint(text, exit_code):
+    check = "check bounded: N = 2, deadlock = false, constraint len(Server.queue) <= 1 expect holds\n"
+    assert dscheck.check_text(f"{text}{MUTEX}{check}").exit_code() == exit_code

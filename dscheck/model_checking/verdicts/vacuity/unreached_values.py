@@ -16,6 +16,7 @@ from dataclasses import replace
 
 from dscheck.model_checking.model import domains
 from dscheck.model_checking.model.analysis.read_sets import read_by
+from dscheck.model_checking.model.constraints import constrained
 from dscheck.model_checking.model.domains import Value
 from dscheck.model_checking.model.expressions import Apply, Bound, Expression, Literal, Quantified, Read
 from dscheck.model_checking.model.layout import layout_of
@@ -45,7 +46,9 @@ def with_unreached_values(check: RunningCheck, exploration: Exploration) -> Expl
     explained = {name for name, _ in exploration.unexercised}
     held = {name for name, outcome in exploration.outcomes.items() if outcome is Outcome.HOLDS} - explained
     invariants = [prop for prop in system.properties if prop.name in held and is_plain_invariant(prop)]
-    if not invariants or all(one.kind != "vacuity" for one in cautions(system, exploration, check.plan.expectation)):
+    if not invariants:
+        return exploration
+    if all(one.kind != "vacuity" for one in cautions(constrained(system), exploration, check.plan.expectation)):
         return exploration
     stored = StoredValues(Switches(system).remaining)
     for prop in invariants:
