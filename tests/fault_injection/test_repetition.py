@@ -58,7 +58,8 @@ def run_file(tmp_path_factory):
 @pytest.fixture(scope="module")
 def verifier(tmp_path_factory):
     events = config_of(tmp_path_factory.mktemp("rules")).events
-    return Mock(templates=lambda *_, **__: [template for event in events.values() for template in event.templates])
+    templates = [template for event in events.values() for template in event.templates]
+    return Mock(templates=lambda *_, **__: templates, without_secrets=lambda _, run: run)
 
 
 @pytest.fixture
@@ -120,7 +121,8 @@ def test_known_violation_outlasts_the_timeout(run_file, verifier, scripts, monke
 
     monkeypatch.setattr(series, "time", SimpleNamespace(monotonic=lambda: 4 * len(limits)))
     scripts["restart"] = [VerifyRequest(), VerifyRequest(), EXITED]
-    assert report_of(run_file, Mock(templates=verifier.templates, answer=answer), timeout=1).outcome == outcome
+    answering = Mock(templates=verifier.templates, without_secrets=verifier.without_secrets, answer=answer)
+    assert report_of(run_file, answering, timeout=1).outcome == outcome
     assert all(seconds >= 1 for seconds in limits)
 
 
