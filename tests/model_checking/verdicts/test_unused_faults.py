@@ -40,8 +40,8 @@ def result_of(declared, settings):
             ("recover up to 1 of Server", "", []),
             ("recover up to 1 of Spare", "", ["faults.recover.Spare"]),
             ("crash up to 1 of Spare", "", []),
-            ("crash up to 1 of Spare", "SPARES = 0", ["faults.crash.Spare"]),
-            ("byzantine up to 1 of Spare", "SPARES = 0", ["faults.byzantine.Spare"]),
+            ("crash up to 1 of Spare", "SPARES = 0", []),  # No process exists that could be affected.
+            ("byzantine up to 1 of Spare", "SPARES = 0", []),
             ("", "network.loss = 1, network.duplicate = 1", ["network.loss", "network.duplicate"]),
             ("", "network.duplicate = unlimited", ["network.duplicate"]),
             ("", "network.cut = 1, network.heal = 1", ["network.cut"]),
