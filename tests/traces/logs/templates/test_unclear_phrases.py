@@ -169,7 +169,8 @@ rule has_note: forall n in noted: n.job != ""
         ("DROP x;", "a", "DROP x;.", "rejected"),
         ("DROP x", "a", "DROP x;", "rejected"),
         ("DROP x", "DROP x;", "DROP x;", "rejected"),
-        ("DROP x;", "a", "DROP x", "accepted"),
+        ("DROP x;", "a", "DROP x", "setup"),  # No rejection, but the two may be one job.
+        ("DROP x;", "a", "DROP y", "accepted"),
         ("DROP 'x';", "a", "DROP 'x';", "rejected"),
     ],
 )
