@@ -7,6 +7,7 @@ import pytest
 
 from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.model_checking.pipeline import check_text
+from tests.support.fixtures.doubted import is_unviolated
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.generators.protocols import FEATURE_SETS
 from tests.support.generators.protocols.temporal import random_cyclic_spec, random_formula, random_temporal_spec
@@ -27,7 +28,7 @@ def checked(text, engine):
 
 
 def holding(check):
-    return {prop.name: prop.outcome == "holds" for prop in check.properties if prop.name[1:].isdigit()}
+    return {prop.name: is_unviolated(prop) for prop in check.properties if prop.name[1:].isdigit()}
 
 
 def assert_agreement(texts):
