@@ -17,6 +17,7 @@ from dscheck.model_checking.model.lowering.context import TRUE
 from dscheck.model_checking.pipeline import check_paths, check_text, resume
 from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.semantics.step import initial_states, transitions
+from tests.support.fixtures.doubted import met_by_search
 from tests.support.fixtures.ranked_searches import ONE_THREAD, counts, is_proved_by_ranks, searched
 from tests.support.fixtures.reducible_specs import ENDLESS_LOCK, HOARDING, LOCK
 from tests.support.fixtures.sweeps import further_range
@@ -99,7 +100,7 @@ def unconfirmed(monkeypatch):
         ("pass", "reachable apart: differ()", "violated"),
         ("pass", "eventually apart: differ()", "violated"),
         ("pass", "always reachable apart: differ() or forall p in P: p.x != none", "holds"),
-        ("pass", "invariant idle: differ() implies first != none", "holds"),
+        ("pass", "invariant idle: differ() implies first != none", "unknown"),  # Its left side is never true.
         ("pass", "bound b: differ() implies fired(take) <= 2\ntight b", "violated"),
         ("assert first == now", "", "holds"),
         ("require first != now", "final: forall p in P: p.x != none", "deadlock"),
@@ -142,7 +143,8 @@ def test_exact_clocks_take_over_from_too_many_timestamps():
 @pytest.mark.parametrize(("text", "ends"), [(LOCK, True), (ENDLESS_LOCK, False)], ids=["once", "endless"])
 def test_ranks_prove_all_properties_of_a_lock(text, ends):
     check = checked(text, "ranks")
-    assert check.outcome == "holds"
+    assert check.outcome == ("holds" if ends else "unknown")
+    assert met_by_search(check)
     assert ["`final:`" in warning.text for warning in check.warnings] == ([] if ends else [True])
     assert check.statistics.states < 10_000
 
