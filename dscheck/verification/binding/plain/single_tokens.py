@@ -1,4 +1,4 @@
-"""Doubts a fencing check that nothing could have failed, since all accepted writes have one token.
+"""Doubts a fencing check that nothing could have failed, since there is only one token, or one write for each lock.
 
 db accepts the token 34
 db refuses the token 33      Without this line, nothing shows that a second holder ever tried to write.
@@ -37,7 +37,8 @@ def single_token(finding: TraceFinding, unread: Iterable[str], mentioned: Collec
         mentioned: the tokens of all lines. One that has no write may be that of a stale holder.
     """
     tokens = finding.counts["tokens"]
-    if tokens > finding.counts.get("locks", 1) or len(mentioned) > tokens:
+    has_compared_writes = finding.counts["writes"] > finding.counts.get("locks", 1)
+    if (tokens > 1 and has_compared_writes) or len(mentioned) > tokens:
         return
     if not any(_STALENESS.search(text) or _FAILURE.search(text) for text in unread):
         yield Alternative(_ONE_TOKEN, name=DoubtName.ONE_TOKEN)
