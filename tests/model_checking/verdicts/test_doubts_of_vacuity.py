@@ -178,3 +178,22 @@ check sizes: N in {sizes} expect holds
 def test_unreached_values_are_sought_under_a_constraint(text, exit_code):
     check = "check bounded: N = 2, deadlock = false, constraint len(Server.queue) <= 1 expect holds\n"
     assert dscheck.check_text(f"{text}{MUTEX}{check}").exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("capacity", "statement", "exit_code"),
+    [
+        (2, "log[i] = 1", 0),
+        (2, "pass", 3),
+        (3, "log[i] = 1", 3),  # It has room for the `append` that is missing.
+    ],
+)
+def test_the_fixed_length_of_an_array_is_no_doubt(capacity, statement, exit_code):
+    text = f"""protocol Slots
+process Store:
+    var log: list[0..1, {capacity}] = [0, 0]
+    action put(i in 0..1):
+        {statement}
+invariant sized: len(Store.log) == 2
+"""
+    assert dscheck.check_text(text).exit_code() == exit_code
