@@ -66,7 +66,12 @@ from dscheck.traces.histories.isolation.verdicts import Verdicts
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.models.object_type import Assumptions
 from dscheck.traces.histories.models.registers import REGISTER
-from dscheck.traces.histories.models.transactions import MULTI_REGISTER, steps_in, transaction_caveats
+from dscheck.traces.histories.models.transactions import (
+    MULTI_REGISTER,
+    has_refused_rival,
+    steps_in,
+    transaction_caveats,
+)
 from dscheck.traces.options import STRICT, IsolationLevel, VerifyOptions
 from dscheck.traces.wording.event_descriptions import listed_values
 
@@ -149,7 +154,7 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
         finding = assuming(finding, *assumptions, *(_session_assumptions(table) if session_order else ()))
         if plain:
             finding = with_doubts(finding, *plain.doubts)
-        elif lacks_values:
+        elif lacks_values and not has_refused_rival(table):
             finding = with_doubts(finding, WRITES_NEVER_READ)
     if options.with_order and finding.data["levels"][STRICT]:
         return replace(finding, order=tuple(describe_with_location(table[number]) for number in verdicts.serial_order))

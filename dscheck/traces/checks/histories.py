@@ -83,6 +83,7 @@ from dscheck.traces.histories.models.transactions import (
     cells_of,
     has_micro_operations,
     has_other_updates,
+    has_refused_rival,
     similar_keys,
     transaction_caveats,
 )
@@ -268,8 +269,8 @@ def prepare(
         meaning = "counts" if chosen is COUNTER else "flags"
         sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
     has_only_null = counts.get("reads") == 0 and not evidence.omissions
-    # After a deletion, null is the very result that a test expects.
-    lacks_values = has_only_null and functions.isdisjoint(DELETE)
+    # After a deletion, and in a test for a lost update, null is the very result that is expected.
+    lacks_values = has_only_null and functions.isdisjoint(DELETE) and not has_refused_rival(history)
     if has_only_null and not lacks_values:
         sentences.append(ONLY_NULL)
     if chosen is MULTI_REGISTER:

@@ -110,6 +110,18 @@ def appended_keys(transactions: OperationTable) -> frozenset[Hashable]:
     return frozenset(key for function, key, _ in steps if function == "append")
 
 
+def has_refused_rival(history: OperationTable) -> bool:
+    """Return whether a single transaction took effect, and a failed one reads what it updates.
+
+    That is how a store passes a test for a lost update or a write skew, in which both transactions read null.
+    """
+    if len(history.effective) != 1:
+        return False
+    updated = _updates_by_key(history.effective[0].argument)
+    steps = (step for first in history.failed.distinct.representatives for step in steps_in(first.argument))
+    return any(function == "read" and key in updated for function, key, _ in steps)
+
+
 def has_other_updates(completed: Hashable, invoked: Hashable) -> bool:
     """Whether a completion updates some key more often, with other values or in another order than its invocation."""
     announced = {key: iter(updates) for key, updates in _updates_by_key(invoked).items()}
