@@ -11,6 +11,7 @@ import dscheck
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits
 from dscheck.model_checking.engines.strategy import explore_system
+from tests.support.fixtures.doubted import met_by_search
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
 from tests.support.oracles.agreement import system_of
 
@@ -102,7 +103,9 @@ def verdicts(model, checks, **options):
     text = model + "".join(f"check c{number}: {check}\n" for number, check in enumerate(checks))
     report = dscheck.check_text(text, workers=1, **options)
     assert len(report.checks) == len(checks), str(report)
-    return dict(zip(checks, report.checks, strict=True))
+    # Generated properties are often vacuous, which says nothing about the search.
+    results = (replace(result, met=met_by_search(result)) for result in report.checks)
+    return dict(zip(checks, results, strict=True))
 
 
 def shortest_violations(model):

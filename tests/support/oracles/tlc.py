@@ -1,6 +1,7 @@
 """Runs a check in dscheck and in TLC. Tests that use TLC are skipped unless `TLA2TOOLS_JAR` is set."""
 
 import os
+from dataclasses import replace
 from functools import partial
 from itertools import count, islice
 from random import Random
@@ -14,6 +15,8 @@ from dscheck.model_checking.model.plans import plans_of
 from dscheck.model_checking.pipeline import check_text
 from dscheck.model_checking.pipeline.tla import compare_check
 from dscheck.model_checking.tla.tlc import JAR_VARIABLE, Tlc
+from dscheck.results.verdict import Outcome
+from tests.support.fixtures.doubted import is_in_doubt
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
 from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.generators.protocols.timed import goals_for_all_values, random_timed_spec
@@ -34,7 +37,10 @@ def unreduced(text, check=None, **limits):
     options = CheckOptions(
         checks=(check,) if check else (), reduce="none", limits=Limits(**limits), native=NativeOptions(workers=1)
     )
-    return check_text(text, options).checks[0], options
+    result = check_text(text, options).checks[0]
+    # Generated properties are often vacuous. TLC has no doubts, and must confirm that they hold.
+    properties = (replace(one, outcome=Outcome.HOLDS) if is_in_doubt(one) else one for one in result.properties)
+    return replace(result, properties=tuple(properties)), options
 
 
 def cross_checked(text, check, directory, **limits):

@@ -257,8 +257,8 @@ CASES = {
         "--word did=decide",
         "unknown unclear reading",
     ),
-    "an overlap beside fencing": (OVERLAP, "--word did=fenced", "accepted"),
-    "an overlap beside a template of fencing": (OVERLAP, "--word 'did ...=fenced'", "accepted"),
+    "an overlap beside fencing": (OVERLAP, "--word did=fenced --assume one-token", "accepted"),
+    "an overlap beside a template of fencing": (OVERLAP, "--word 'did ...=fenced' --assume one-token", "accepted"),
     "an overlap that is asked about": (
         OVERLAP,
         "--word did=fenced --word lock_acquired=acquire",

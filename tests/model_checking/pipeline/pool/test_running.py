@@ -40,15 +40,15 @@ def test_workers_run_the_other_checks_beside_a_long_one(is_interrupted, spec, mo
     monkeypatch.setattr(running, "_LONG_TASK_SECONDS", 0)
     search, here, seen = SpecFile._search, [], []
 
-    def slow_search(file, entry, *rest):
-        here.append(entry.name)
+    def slow_search(file, lowered, *rest):
+        here.append(lowered.plan.name)
         deadline = time.monotonic() + 60
         while seen[-2:] != [1, 2] and time.monotonic() < deadline:  # Its thread returns when the others have ended.
             seen.extend({allotment.threads} - {*seen[-1:]})
             time.sleep(0.001)
         if is_interrupted:
             raise KeyboardInterrupt
-        return search(file, entry, *rest)
+        return search(file, lowered, *rest)
 
     monkeypatch.setattr(SpecFile, "_search", slow_search)
     report = check_paths([spec], CheckOptions(), may_fork=True)
