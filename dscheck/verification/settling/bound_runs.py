@@ -17,6 +17,7 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
+from dscheck.traces.logs.syntax.files.sources import NamedText, original_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.plain import finer_nodes
@@ -175,7 +176,9 @@ class BoundRun:
 
     def _concatenated_logs(self, finding: TraceFinding) -> Alternatives:
         is_stated = self._binding.options.reading.order is not None
-        if self._binding.recognition.has_one_turn_each and finding.check != CLOCKS and not is_stated:
+        # A test appends its records as they happen. Only files are joined with `cat`.
+        is_in_memory = all(isinstance(original_of(file), NamedText) for file in self._binding.files)
+        if self._binding.recognition.has_one_turn_each and finding.check != CLOCKS and not (is_stated or is_in_memory):
             yield Alternative(_CONCATENATED, _BY_NODE, must_decide=True, name=DoubtName.LINE_ORDER)
 
     def _options_under(self, suggestion: Suggestion, finding: TraceFinding) -> VerifyOptions:

@@ -139,3 +139,9 @@ def test_an_assertion_in_teardown_reads_the_records_of_the_test(caplog):
     caplog.clear()
     elect("b", 2)
     assert dscheck.verify(caplog).outcome != "rejected"
+
+
+@pytest.mark.parametrize(("nodes", "outcome"), [("aabb", "accepted"), ("abab", "rejected")])
+def test_list_with_one_turn_for_each_node_is_in_order(nodes, outcome):
+    names = {node: iter(["lock_acquired", "lock_released"]) for node in nodes}
+    assert dscheck.verify([{"node": node, "event": next(names[node])} for node in nodes]).outcome == outcome
