@@ -2,6 +2,7 @@
 
 import pytest
 
+import dscheck
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
@@ -323,3 +324,29 @@ def test_a_comma_is_offered_between_the_lines_of_a_check():
     [problem] = error.value.diagnostics
     assert "comma" in problem.help
     assert f"{text[: problem.span.start]},{text[problem.span.end :]}" == SPEC
+
+
+@pytest.mark.parametrize(("other", "exit_code"), [("on Vote(v)", 2), ("on 1 Vote(v)", 1)])
+def test_ordinary_handler_of_another_variant_cannot_hide_the_bug_of_a_quorum(other, exit_code):
+    text = f"""protocol Split
+const QUORUM = true
+message Vote(v: 0..1) kept
+process Voter[2]:
+    var voted = false
+    action vote(v in 0..1) when not voted:
+        voted = true
+        send Vote(v) to Learner
+process Learner:
+    var decided: 0..1? = none
+    if QUORUM:
+        on 1 Vote(v):
+            assert decided == none or decided == v
+            decided = v
+    else:
+        {other} when decided == none:
+            decided = v
+network:
+    order fifo
+final: true
+"""
+    assert dscheck.check_text(text).exit_code() == exit_code

@@ -41,8 +41,25 @@ def without_variants(
     """Return the process with the members of all branches."""
     variants = (node for node in walk(process) if isinstance(node, syntax.Variants))
     conditions = tuple(condition for node in variants for condition, _ in node.branches)
+    _refuse_mixed_handlers(process, findings)
     members = tuple(_Flattener(process, spec, source, findings).flattened(process.members))
     return replace(process, members=members, conditions=conditions)  # type: ignore[arg-type]  # see `Process`
+
+
+def _refuse_mixed_handlers(process: syntax.Process, findings: Findings) -> None:
+    """Refuse an ordinary handler beside a quorum handler of the same message, if either is switched.
+
+    Which of them a process has decides how a message leaves its channel, so one that is off would still have an effect.
+    """
+    handlers = [node for node in walk(process) if isinstance(node, syntax.Handler)]
+    counted = {handler.message.name for handler in handlers if handler.threshold is not None}
+    mixed = counted & {handler.message.name for handler in handlers if handler.threshold is None}
+    variants = (member for member in process.members if isinstance(member, syntax.Variants))
+    switched = (node for member in variants for node in walk(member) if isinstance(node, syntax.Handler))
+    for kind, handler in {one.message.name: one for one in switched if one.message.name in mixed}.items():
+        message = f"`{kind}` has both a quorum handler and an ordinary one, so neither can be under `if`"
+        advice = f"make the ordinary handler a quorum of one, `on 1 {kind}`, or give each variant its own message"
+        findings.error("DS0446", message, handler.message.span, "this handler is switched", advice=advice)
 
 
 class _Flattener:
