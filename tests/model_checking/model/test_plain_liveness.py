@@ -4,7 +4,7 @@ import pytest
 
 from dscheck.base.options import CheckOptions, NativeOptions
 from dscheck.cli import commands
-from dscheck.model_checking.engines.strategy import restarts
+from dscheck.model_checking.engines.strategy import first_search
 from dscheck.model_checking.pipeline import check_text, timed_liveness
 from tests.support.fixtures.doubted import met_by_search
 from tests.support.fixtures.tiered_cases import default, tiered
@@ -160,6 +160,6 @@ check c: expect holds
     saved = str(tmp_path / "saved")
     with with_automata():
         commands.run(["check", str(path), "--checkpoint", saved, "--max-states", "20", "--workers", "1"])
-    monkeypatch.setattr(restarts, "SMALL", small)
+    monkeypatch.setattr(first_search, "SMALL", small)
     assert commands.run(["resume", saved, "--workers", "1"]) == 1
     assert "restarted" in capsys.readouterr().out

@@ -2,12 +2,13 @@
 
 A check has a breadth-first lane and a guided one. Each of these modules calls only those after it:
 
-    two_lanes    schedules both, and combines their results
-    shares       divides the time between the two
-    scout        the guided lane, which runs in a `stoppable_thread`: find a counterexample, confirm it, shorten it
-    restarts     the loop of `--reduce auto`: search, add a reduction, search again
-    pacing       runs the slow analyses beside the levels of a search
-    reduced      applies a list of reductions, runs an engine, and lifts the result
+    two_lanes     schedules both, and combines their results
+    shares        divides the time between the two
+    scout         the guided lane, in a `stoppable_thread`: find a counterexample, confirm it, shorten it
+    restarts      the loop of `--reduce auto`: search, add a reduction, search again
+    first_search  its first round, without reductions
+    pacing        runs the slow analyses beside the levels of a search
+    reduced       applies a list of reductions, runs an engine, and lifts the result
 
 Engines and reductions do not import this package. An engine gets a `Request`, and calls only its `Pacer` and watch.
 """

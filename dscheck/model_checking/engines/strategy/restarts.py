@@ -1,7 +1,6 @@
 """Breadth-first search, and the loop by which `--reduce auto` adds reductions.
 
-1. Search up to `SMALL` states without reductions. Most checks end here. Liveness is costly for each state, so
-   with many symmetric processes it gets fewer.
+1. Search a limited number of states without reductions (`first_search`). Most checks end here.
 2. Restart with the reductions that need no long analysis: dead variables, symmetry, ranks and merged zones.
 3. While its levels grow, the search earns time for the other analyses (`pacing`): for `order` about as much as it has
    taken itself, and for `dead` four times as much. Both earn twice as fast once it is long, and a search that is
@@ -17,11 +16,11 @@ Steps 1 to 4 depend on counts and never on time, so a check reports the same num
 
 from contextlib import suppress
 from dataclasses import replace
-from math import factorial, inf, prod
+from math import inf
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import LimitReached, SearchEnd, end_of
-from dscheck.base.options import PROVING_REDUCTIONS, NativeOptions, reductions_in
+from dscheck.base.options import PROVING_REDUCTIONS, reductions_in
 from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.model_checking.engines.merging import FINISHED, merge, with_notices_of
 from dscheck.model_checking.engines.reductions.applicability import (
@@ -29,25 +28,17 @@ from dscheck.model_checking.engines.reductions.applicability import (
     require_preserved,
     unpreserved_properties,
 )
-from dscheck.model_checking.engines.registry import run_search
-from dscheck.model_checking.engines.request import GraphRecorder, Request, slowdown_by_symmetry
-from dscheck.model_checking.engines.strategy.pacing import ANALYSES, AutoReductions
+from dscheck.model_checking.engines.request import GraphRecorder, Request
+from dscheck.model_checking.engines.strategy.first_search import search_first
+from dscheck.model_checking.engines.strategy.pacing import AutoReductions
 from dscheck.model_checking.engines.strategy.reduced import (
     ReducedSearch,
     context_of,
-    refusals_of,
     search_with_requested,
 )
 from dscheck.model_checking.engines.thresholds import (
-    MANY_PERMUTATIONS,
     MAX_SAFETY_STATES,
-    MIN_BYZANTINE_PERMUTATIONS,
     MIN_PERMUTATIONS,
-    SMALL,
-    SMALL_IF_RANKED,
-    SMALL_IF_RECORDED,
-    SMALL_IF_SYMMETRIC,
-    SMALL_IF_TIMED,
     STATES_BEFORE_SAFETY,
 )
 from dscheck.model_checking.model.system import System
@@ -64,7 +55,7 @@ def search_breadth_first(
     result = None  # What all searches so far have decided. They explore one system, so they cannot disagree.
     safety = _reducible_safety_part(request)
     if not auto.load():  # A check that is resumed after a restart skips step 1.
-        result, is_final = _search_small(request, auto, recorder, may_restart=safety is not None)
+        result, is_final = search_first(request, auto, recorder, has_safety_part=safety is not None)
         if is_final:
             return result
         auto.decisions.append(f"restarting after {result.statistics.states:,} states to try reductions")
@@ -170,94 +161,12 @@ def _search_with_restarts(request: Request, auto: AutoReductions, result: Explor
             auto.decisions += search.decisions
             if later.engine != "native" and later.end is SearchEnd.MAX_MEMORY:
                 auto.at_full_memory()  # The native engine calls this itself, before it changes the store.
-            if not _restarts_after(later, auto):
+            if not auto.restarts_after(later):
                 return result
     except KeyboardInterrupt as interrupt:
         if result is None:
             raise
         return replace(result, end=end_of(interrupt))
-
-
-def _restarts_after(result: Exploration, auto: AutoReductions) -> bool:
-    return auto.needs_restart and result.end not in FINISHED and not result.end.forbids_restart
-
-
-def _search_small(
-    request: Request, auto: AutoReductions, recorder: GraphRecorder | None, *, may_restart: bool
-) -> tuple[Exploration, bool]:
-    """Run step 1. Return its result, and whether that is final. `may_restart` promises a use for a restart."""
-    max_states = request.limits.max_states
-    is_byzantine = any(variable.role == "honest" for variable in request.system.variables)
-    has_bounds = any(prop.method is Method.COUNTERS for prop in request.system.properties)
-    has_default_options = request.engine in {"auto", "native"} and request.options == NativeOptions()
-    small = SMALL // slowdown_by_symmetry(request.system) if is_byzantine else SMALL
-    if request.saved_states() > small:  # A search cannot resume with fewer states than its checkpoint has.
-        small = SMALL
-    if recorder is not None and has_default_options and not (is_byzantine or has_bounds):
-        request = replace(request, options=NativeOptions(workers=1), recorder=recorder)
-        small = SMALL_IF_RECORDED if max_states is None else min(SMALL_IF_RECORDED, max_states)
-    if "inclusion" in auto.chosen:
-        small, is_only_search = SMALL_IF_TIMED, False
-    elif _may_restart_with_ranks(request, auto):
-        small = min(small, SMALL_IF_RANKED)
-        is_only_search = False
-    else:
-        is_only_search = (max_states is not None and max_states <= SMALL) or _continues_large_search(request)
-        if not is_only_search and _has_symmetric_liveness(request, auto):
-            small = min(small, SMALL_IF_SYMMETRIC)
-        elif not (is_only_search or may_restart):
-            is_only_search = _is_irreducible(request, auto)
-            if is_only_search and not is_byzantine and request.recorder is None:
-                result = run_search(replace(request, pacer=auto))
-                return result, not _restarts_after(result, auto)
-    if not is_only_search:
-        request = request.limited_to(small)
-    if is_byzantine:
-        result = ReducedSearch(request, ["symmetry"], auto.cache, MIN_BYZANTINE_PERMUTATIONS).run()
-    else:
-        result = run_search(request)
-    is_too_large = result.end in {SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY} and result.statistics.states > 0
-    return result, is_only_search or not is_too_large
-
-
-def _may_restart_with_ranks(request: Request, auto: AutoReductions) -> bool:
-    """Return whether ranks apply, and neither a limit nor a checkpoint calls for a single search."""
-    is_small = (request.limits.max_states or inf) <= SMALL_IF_RANKED
-    if "ranks" not in auto.chosen or is_small or request.saved_states() > SMALL_IF_RANKED:
-        return False
-    return not refusals_of(request, context_of(request, ["ranks"], auto.cache))
-
-
-def _continues_large_search(request: Request) -> bool:
-    """Return whether the checkpoint holds an unreduced liveness search that has already outgrown step 1."""
-    if any(prop.is_respelled for prop in request.system.properties):
-        return False  # Unless the check is irreducible, that search had an automaton, and is discarded.
-    return any(prop.instances for prop in request.system.properties) and request.saved_states() > SMALL
-
-
-def _has_symmetric_liveness(request: Request, auto: AutoReductions) -> bool:
-    """Return whether the check has a liveness property, and symmetry reduction applies with many permutations."""
-    system = request.system
-    permutations = prod(factorial(system.processes[name]) for name in system.symmetric)
-    if permutations < MANY_PERMUTATIONS or request.recorder or not any(prop.instances for prop in system.properties):
-        return False
-    return request.engine in {"auto", "native"} and not refusals_of(
-        request, context_of(request, ["symmetry"], auto.cache)
-    )
-
-
-def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
-    """Return whether a liveness check has no reduction to restart with, unless a paced analysis finds one."""
-    if not all(unpreserved_properties(request.system, name) for name in ANALYSES):
-        return False
-    if {"kept", "honest"} <= {variable.role for variable in request.system.variables}:
-        return False  # Votes may be dead, but step 1 of a Byzantine check has no pacer that would find them.
-    wanted = [name for name in auto.chosen if name != "symmetry" or request.engine in {"auto", "native"}]
-    for name in sorted(wanted, key=lambda name: name != "symmetry"):  # Its analysis is the shortest.
-        context = replace(context_of(request, [name], auto.cache), min_permutations=MIN_PERMUTATIONS)
-        if name not in refusals_of(request, context):
-            return False
-    return True
 
 
 def _has_counterexample(result: Exploration) -> bool:

@@ -19,7 +19,7 @@ from dscheck.model_checking.engines.reductions.dead_messages import describe, in
 from dscheck.model_checking.engines.reductions.local_states import LocalAnalysis
 from dscheck.model_checking.engines.reductions.message_removal import _revival_check, eliminate
 from dscheck.model_checking.engines.reductions.sampling import Sampler
-from dscheck.model_checking.engines.strategy import explore_system, pacing, restarts
+from dscheck.model_checking.engines.strategy import explore_system, first_search, pacing
 from dscheck.model_checking.model.domains import members
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.search.stepper import Formulas
@@ -167,7 +167,7 @@ def test_the_states_are_the_unreduced_ones_without_dead_messages():
 @pytest.mark.second_tier
 @pytest.mark.parametrize(("small", "states"), [(300, 53), (24_345, 24_345)])
 def test_only_large_searches_are_reduced_automatically(small, states, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", small)
+    monkeypatch.setattr(first_search, "SMALL", small)
     monkeypatch.setattr(pacing, "ANALYSES", ["dead"])
     (system,) = systems(ELECTION)
     assert explore_system(system, "reference").statistics.states == states
@@ -330,7 +330,7 @@ final: true
 @pytest.mark.parametrize("reduce", ["all", "auto"])
 @pytest.mark.parametrize(("faults", "has_dead"), [("faults: crash up to 1 of Client", True), ("", False)])
 def test_order_displaces_dead_in_a_fifo_network_only_without_faults(reduce, faults, has_dead, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 10)
+    monkeypatch.setattr(first_search, "SMALL", 10)
     monkeypatch.setattr(pacing, "SETUP_TRIES", 0)
     monkeypatch.setattr(pacing._Credit, "spend", lambda *_: None)
     monkeypatch.setattr(pacing, "BRIEF_TRIES", 10**6)

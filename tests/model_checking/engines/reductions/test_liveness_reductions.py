@@ -8,7 +8,7 @@ from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.model_checking.engines.native.fairness_tables import FairnessTables
-from dscheck.model_checking.engines.strategy import explore_system, restarts
+from dscheck.model_checking.engines.strategy import explore_system, first_search
 from dscheck.model_checking.explanations.lasso import explain_lasso
 from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.verdicts import counterexamples
@@ -193,6 +193,6 @@ def test_reference_engine_checks_liveness_without_symmetry():
 
 
 def test_large_liveness_check_restarts_with_symmetry(monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 3)
+    monkeypatch.setattr(first_search, "SMALL", 3)
     result = searched(HAND_OVER.format(take="strong fair"), "auto")
     assert (result.end, result.statistics.states) == (SearchEnd.EXHAUSTED, 2)

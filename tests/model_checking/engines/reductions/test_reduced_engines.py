@@ -6,7 +6,7 @@ import pytest
 
 from dscheck.base.options import REDUCTIONS, STORES, ZONE_REDUCTIONS, Limits, NativeOptions
 from dscheck.base.property_kinds import Claim
-from dscheck.model_checking.engines.strategy import explore_system, restarts
+from dscheck.model_checking.engines.strategy import explore_system, first_search
 from tests.support.fixtures.native import PEERS, ROOT
 from tests.support.fixtures.reducible_specs import TWO_SETS, ricart_agrawala
 from tests.support.generators import protocols as generator
@@ -63,7 +63,7 @@ def test_partial_order_reduction():
 
 @pytest.mark.parametrize("name", ["auto", "reference", "definition", "native"])
 def test_a_large_search_is_reduced_automatically(name, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 100)
+    monkeypatch.setattr(first_search, "SMALL", 100)
     assert explore_system(central_lock(5), name).statistics.states == 66
 
 

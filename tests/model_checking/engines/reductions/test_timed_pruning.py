@@ -11,7 +11,7 @@ from dscheck.model_checking.engines.native.job import RunningSearch
 from dscheck.model_checking.engines.reductions import proof_order, race
 from dscheck.model_checking.engines.reductions.timed_pruning import Pruning
 from dscheck.model_checking.engines.reductions.timed_rules import reads_times, refuse_timed_observers, stop_deadline
-from dscheck.model_checking.engines.strategy import explore_system, restarts
+from dscheck.model_checking.engines.strategy import explore_system, first_search
 from dscheck.model_checking.model.analysis.read_sets import written_by
 from dscheck.model_checking.model.analysis.traversal import parts_of
 from dscheck.model_checking.model.domains import Bool, Int, Optional, element_of
@@ -42,7 +42,7 @@ def checked(path, name, **options):
 
 @pytest.fixture
 def short_trials(monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL_IF_TIMED", 100)
+    monkeypatch.setattr(first_search, "SMALL_IF_TIMED", 100)
     monkeypatch.setattr(proof_order, "HULL_TRIAL", 500)
     monkeypatch.setattr(proof_order, "EXACT_TRIAL", 500)
 

@@ -11,7 +11,7 @@ from dscheck.host.memory import resident_bytes
 from dscheck.model_checking.engines.checkpoints import saved_states
 from dscheck.model_checking.engines.merging import merge
 from dscheck.model_checking.engines.native.job import SearchJob
-from dscheck.model_checking.engines.strategy import explore_system, restarts
+from dscheck.model_checking.engines.strategy import explore_system, first_search, restarts
 from dscheck.model_checking.pipeline import check_text
 from dscheck.model_checking.search import cycle_schedule
 from dscheck.model_checking.verdicts.counterexamples import counterexample_of
@@ -172,7 +172,7 @@ def test_deep_cycle_is_found_repeatably_under_a_limit_on_states():
     ],
 )
 def test_invariant_gets_reductions_that_liveness_rules_out(most, max_states, end, outcomes, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 10)
+    monkeypatch.setattr(first_search, "SMALL", 10)
     monkeypatch.setattr(restarts, "STATES_BEFORE_SAFETY", 50)
     result = searched(MIXED.format(most=most), reduce="auto", limits=Limits(max_states=max_states))
     assert (result.end, (result.outcomes["bounded"], result.outcomes["ends"])) == (end, outcomes)
@@ -183,14 +183,14 @@ def test_large_unreduced_checkpoint_is_continued(tmp_path, monkeypatch):
     text = DEEP.format(claim="eventually ends: forall w in Worker: w.done == 10").replace("[6]", "[3]")
     native = NativeOptions(checkpoint=tmp_path)
     searched(text, native=native, limits=Limits(max_states=500))
-    monkeypatch.setattr(restarts, "SMALL", saved_states(tmp_path) - 1)
+    monkeypatch.setattr(first_search, "SMALL", saved_states(tmp_path) - 1)
     result = searched(text, reduce="auto", native=native)
     assert (result.outcomes["ends"], result.statistics.states) == (Outcome.HOLDS, 12**3)
 
 
 @pytest.mark.parametrize(("max_states", "outcome"), [(300, Outcome.UNKNOWN), (624, Outcome.VIOLATED)])
 def test_search_for_safety_alone_does_not_rule_out_failures_of_liveness_formulas(max_states, outcome, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 10)
+    monkeypatch.setattr(first_search, "SMALL", 10)
     monkeypatch.setattr(restarts, "STATES_BEFORE_SAFETY", 50)
     text = MIXED.format(most=16).replace(
         "forall w in Worker: w.done == 4", "1 / (12 - sum(w.done for w in Worker)) == 0"
@@ -207,7 +207,7 @@ def test_collision_risk_is_that_of_the_larger_search():
 
 
 def test_states_pruned_in_the_search_for_safety_alone_leave_reachability_unknown(monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 10)
+    monkeypatch.setattr(first_search, "SMALL", 10)
     monkeypatch.setattr(restarts, "STATES_BEFORE_SAFETY", 50)
     text = MIXED.format(most=16) + (
         "reachable all_done: forall w in Worker: w.done == 4\n"
@@ -221,7 +221,7 @@ def test_states_pruned_in_the_search_for_safety_alone_leave_reachability_unknown
 
 @pytest.fixture
 def safety_alone(monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 10)
+    monkeypatch.setattr(first_search, "SMALL", 10)
     monkeypatch.setattr(restarts, "STATES_BEFORE_SAFETY", 50)
 
 

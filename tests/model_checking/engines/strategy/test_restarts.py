@@ -11,7 +11,7 @@ from dscheck.model_checking.engines.errors import CheckpointError
 from dscheck.model_checking.engines.native import explore, supervisor
 from dscheck.model_checking.engines.request import Level, Request
 from dscheck.model_checking.engines.search_log import SearchLog
-from dscheck.model_checking.engines.strategy import explore_system, pacing, reduced, restarts
+from dscheck.model_checking.engines.strategy import explore_system, first_search, pacing, reduced
 from dscheck.runtime.errors import CompilerProblem
 from tests.support.fixtures.native import COUNTERS, PEERS, machine, same, system_of
 from tests.support.fixtures.systems import ricart_agrawala
@@ -22,7 +22,7 @@ RING = system_of((PEERS / "cr.dsc").read_text(), N=8)
 @pytest.fixture
 def eager(monkeypatch):
     """Scale the plan down to small models."""
-    monkeypatch.setattr(restarts, "SMALL", 100)
+    monkeypatch.setattr(first_search, "SMALL", 100)
     monkeypatch.setattr(pacing, "SETUP_TRIES", 0)
     monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 1)
 

@@ -23,7 +23,7 @@ from dscheck.model_checking.engines.native import supervisor
 from dscheck.model_checking.engines.native.partitioned.partition import Partition
 from dscheck.model_checking.engines.native.partitioned.worker_pool import LocalPool, WorkerLost
 from dscheck.model_checking.engines.reductions import dead_messages, partial_order
-from dscheck.model_checking.engines.strategy import explore_system, restarts
+from dscheck.model_checking.engines.strategy import explore_system, first_search
 from tests.support.fixtures.native import (
     COUNTERS,
     LIMITS,
@@ -111,7 +111,7 @@ def test_a_hopeless_model_reaches_the_compact_store_only_with_a_limit(text, why)
 
 
 def test_all_reductions_are_tried_before_the_compact_store(monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 100)
+    monkeypatch.setattr(first_search, "SMALL", 100)
     with machine(3, pool=lambda *_, partitions: pytest.fail("the compact store was opened")):
         found = explore_system(system_of(BEATS), limits=Limits(max_states=10**9), native=NativeOptions(workers=2))
     assert found.end is SearchEnd.EXHAUSTED
@@ -127,7 +127,7 @@ def test_the_compact_store_is_tried_after_reductions_fill_the_memory(monkeypatch
     def full(*_):
         raise OutOfMemory
 
-    monkeypatch.setattr(restarts, "SMALL", 100)
+    monkeypatch.setattr(first_search, "SMALL", 100)
     monkeypatch.setattr(partial_order, "order_of", full)
     monkeypatch.setattr(dead_messages, "inboxes_of", lambda _: [])
     monkeypatch.setattr(dead_messages, "Guesses", full)
@@ -325,7 +325,7 @@ def test_unusable_disks_and_clusters_are_reported(words, message, capsys, monkey
     ],
 )
 def test_reductions_after_a_full_memory_preserve_verdicts(spec, check, monkeypatch):
-    monkeypatch.setattr(restarts, "SMALL", 100)
+    monkeypatch.setattr(first_search, "SMALL", 100)
     with machine(3):
         report = dscheck.check(Path(__file__).parents[5] / "specs" / f"{spec}.dsc", checks=check, workers=1)
     assert report.checks[0].met, str(report)
