@@ -13,6 +13,7 @@ from dscheck.model_checking.verdicts.vacuity.endless_runs import (
     with_excluded_ends,
     with_timed_ends,
 )
+from dscheck.model_checking.verdicts.vacuity.fault_probes import with_unseen_faults
 from dscheck.model_checking.verdicts.vacuity.follow_up_searches import (
     with_closest_counts,
     with_hidden_branches,
@@ -23,7 +24,6 @@ from dscheck.model_checking.verdicts.vacuity.follow_up_searches import (
 from dscheck.model_checking.verdicts.vacuity.goals_already_true import with_goals_already_true
 from dscheck.model_checking.verdicts.vacuity.implicit_premises import without_implicit_premises
 from dscheck.model_checking.verdicts.vacuity.unreached_values import with_unreached_values
-from dscheck.model_checking.verdicts.vacuity.unused_faults import with_unseen_faults
 
 Pass = Callable[[RunningCheck, Exploration], Exploration]
 _STATES_AFTER_PROOF = 200_000  # A check that needed a proof has too many states for a complete search.

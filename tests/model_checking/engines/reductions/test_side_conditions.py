@@ -16,7 +16,7 @@ from dscheck.model_checking.engines.reductions.progress_proofs import new_attemp
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.model.lowering.formulas import preconditions
 from dscheck.model_checking.model.lowering.steps import rules
-from dscheck.model_checking.verdicts.vacuity.unused_faults import _probe
+from dscheck.model_checking.verdicts.vacuity.fault_probes import probe_for
 from tests.support.fixtures.sweeps import further_seeds
 from tests.support.oracles.reduction_sweep import sweep
 from tests.support.oracles.unreduced_search import compared, systems, unfiltered_guesses
@@ -244,12 +244,12 @@ def test_a_witness_beyond_the_depth_limit_is_not_reported():
 
 def test_a_property_that_observes_losses_keeps_all_messages():
     (system,) = systems(two(TELL, IGNORE, "network:\n    loss up to 1"))
-    assert "loss" in compared(_probe(system, "loss"), "dead")[1].violations
+    assert "loss" in compared(probe_for(system, "loss"), "dead")[1].violations
 
 
 def test_a_step_that_observes_a_channel_keeps_all_messages():
     (system,) = systems(two("on start: send A to Q", IGNORE, "network:\n    reset\n" + RECOVERY))
-    assert "reset" in compared(_probe(system, "reset"), "dead")[1].violations
+    assert "reset" in compared(probe_for(system, "reset"), "dead")[1].violations
 
 
 def test_a_guard_that_needs_a_message_in_flight_keeps_all_messages():
