@@ -11,7 +11,7 @@ is retried, since it could then take effect twice.
 import time
 from collections.abc import Sequence
 
-from dscheck.fault_injection.config.workload import ADD, APPEND, CAS, DEQUEUE, READ, TRANSACTION, WRITE
+from dscheck.fault_injection.config.workload import APPEND, CAS, DEQUEUE, READ, TRANSACTION, WRITE
 from dscheck.fault_injection.workload.replies import (
     Aborted,
     Connection,
@@ -66,9 +66,8 @@ class Client:
             Unanswered: it has no result.
         """
         argument = [request.old, request.value] if request.operation == CAS else request.value
-        function = ADD if request.operation == APPEND else request.operation  # The values of a log form a set.
         with self._recorder.call(
-            self._name, function, argument, key=request.key, fail_on=Aborted, final=self._is_final
+            self._name, request.operation, argument, key=request.key, fail_on=Aborted, final=self._is_final
         ) as call:
             result = self.perform_unrecorded(request)
             call.ok(result)

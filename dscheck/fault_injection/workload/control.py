@@ -181,7 +181,7 @@ class WorkloadControl:
                 )
                 remedy = "If it hangs, that is the bug. If it is only slow, raise `patience`."
                 doubts.append(run_doubt(DoubtName.SILENT_NODE, f"node {node}", seen, remedy))
-        if self._settings.kind == LOG:  # The checker calls it a set, and its appends `add`.
+        if self._settings.kind == LOG:  # The checker calls it a set.
             checked = (
                 _LOG_CHECKED if text.startswith(f"{workload_findings.CHECK}:") else text for text in verdict.checked
             )

@@ -126,9 +126,9 @@ class ReplicatedLog(GrowingSet):
             self._attempted.add(value)
             if value in self._of_trial:
                 self._acknowledged.add(value)
-                recorder.call(f"trial@{self._of_trial[value]}", GrowingSet.update, value, key=self.key).ok()
+                recorder.call(f"trial@{self._of_trial[value]}", APPEND, value, key=self.key).ok()
             else:
-                recorder.call("trial", GrowingSet.update, value, key=self.key).info()
+                recorder.call("trial", APPEND, value, key=self.key).info()
 
     # --- The final reads ---
 

@@ -36,7 +36,7 @@ class EventualSet(Workload):
     """A set to which elements are added, and which is read as a whole."""
 
     name = "set"
-    updates = SET_ADD
+    updates = SET_ADD | {"append"}  # The entries of a log form a set too.
     queries = READ
     tested = "the last read has every element that was acknowledged or read before it, and no read has an invented one"
     untested = "whether earlier reads are up to date, which linearizability requires"
