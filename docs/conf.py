@@ -2,7 +2,6 @@
 
 import os
 import re
-import tomllib
 from pathlib import Path
 
 from dscheck.editors.pygments_lexer import SpecLexer
@@ -26,14 +25,6 @@ myst_enable_extensions = ["attrs_inline"]
 
 _ERROR_LINK = re.compile(r"^- \[DS\d+\]\((.*?)\).*$", re.MULTILINE)
 _LINK = re.compile(r"\[(?P<text>[^\]]*)\]\((?P<path>[^)#:\s]+)(?P<anchor>#[^)]*)?\)")
-_REDIRECT = """<!DOCTYPE html>
-<meta charset="utf-8">
-<title>This page has moved</title>
-<link rel="canonical" href="{address}">
-<script>location.replace("{address}" + location.hash)</script>
-<noscript><meta http-equiv="refresh" content="0; url={address}"></noscript>
-<a href="{address}">This page has moved.</a>
-"""
 
 # Sphinx reads only files under docs/, so each page from elsewhere has a placeholder in project/ that links to it.
 _ORIGINS = {
@@ -80,17 +71,7 @@ def _link_on_site(link: re.Match[str], origin: Path, page: Path) -> str:
     return f"[{link['text']}]({Path(os.path.relpath(target, page.parent)).as_posix()}{link['anchor'] or ''})"
 
 
-def redirect_former_pages(app, error: Exception | None) -> None:
-    """Write a page at each former address, which forwards to the current one and keeps the anchor."""
-    if error is not None or app.builder.name != "html":
-        return
-    for name, page in tomllib.loads((DOCS / "former-pages.toml").read_text("utf-8")).items():
-        address = page.removesuffix(".md") + ".html"
-        Path(app.outdir, f"{name}.html").write_text(_REDIRECT.format(address=address), "utf-8")
-
-
 def setup(app) -> None:
-    """Register the spec lexer, the page adapter and the redirections."""
+    """Register the spec lexer and the page adapter."""
     app.add_lexer("dsc", SpecLexer)
     app.connect("source-read", adapt_page)
-    app.connect("build-finished", redirect_former_pages)

@@ -9,7 +9,7 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-_MANUAL = ("docs/**/*.md", "docs/*.json", "docs/*.toml", "docs/examples/*.*", "docs/pictures/*.*")
+_MANUAL = ("docs/**/*.md", "docs/*.json", "docs/examples/*.*", "docs/pictures/*.*")
 _OTHER_PAGES = ("README.md", "CHANGELOG.md", "bench/README.md")
 _EXAMPLES = {"specs": "specs", "traces": "example_traces"}  # The package has a folder `traces` of its own.
 _LINK = re.compile(r"\[(?P<text>[^\]]*)\]\((?P<path>[^)#:\s]+)(?P<anchor>#[^)]*)?\)")

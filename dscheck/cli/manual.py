@@ -1,7 +1,6 @@
 """The installed manual: its pages and their sections."""
 
 import re
-import tomllib
 from pathlib import Path
 from typing import NamedTuple
 
@@ -62,14 +61,12 @@ def pages() -> list[Page]:
 
 
 def find_page(name: str) -> Page | None:
-    """Return the page with this name, former name or link target, if there is one."""
+    """Return the page with this name or link target, if there is one."""
     folder = manual_folder()
     word = Path(name).name.lower().removesuffix(".md").replace("_", "-")
-    former_pages = tomllib.loads(read(folder / "former-pages.toml"))
-    current_name = Path(former_pages[word]).stem if word in former_pages else word
     from_root = re.sub(r"^(\.\./)+", "", name)
     for page in pages():
-        if page.name == current_name or page.path == folder / ".." / from_root:
+        if page.name == word or page.path == folder / ".." / from_root:
             return page
     return None
 

@@ -11,11 +11,6 @@ class Order(Enum):
     EQUAL = "equal"
     CONCURRENT = "concurrent"
 
-    @property
-    def reversed(self) -> "Order":
-        """The result with the operands exchanged."""
-        return {Order.BEFORE: Order.AFTER, Order.AFTER: Order.BEFORE}.get(self, self)
-
 
 def order_of(*, at_most: bool, at_least: bool) -> Order:
     """Return the relation of a to b, given whether `a <= b` and whether `a >= b`."""

@@ -96,7 +96,6 @@ class ExplorerServer(ThreadingTCPServer):
                 status = "; ".join(filter(None, [message, *position.notes]))
                 return view_of(position) | {
                     "status": status,
-                    "told": status,  # The compatibility policy keeps both names.
                     "expressions": [expression_data(position, text) for text in query.get("watch", "").splitlines()],
                 }
             except SpecError as error:

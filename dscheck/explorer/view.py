@@ -69,7 +69,6 @@ def view_of(position: Position) -> dict[str, Any]:
             {
                 "name": status.name,
                 "status": status.status,
-                "told": status.status,  # The compatibility policy keeps both names.
                 "wrong": status.wrong,
                 "why": list(map(_reason, status.why)),
             }

@@ -48,7 +48,7 @@ from dscheck.results.verdict import (
 )
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.strictness import is_strict, report_warning
-from dscheck.testing.unclear_calls import require_unambiguous, settable_names
+from dscheck.testing.unclear_calls import require_unambiguous
 
 _ASSERTING_CLAIMS = frozenset({"expect", "forall", "solve"})  # The others only compute something.
 _ADVISED_SETTING = re.compile(r"`(only|\w+\.[\w.]+) = (\{[\w, ]*\}|\d+)`")  # `only = {a, b}`, `faults.crash = 0`
@@ -89,9 +89,8 @@ class AssertedSpec:
             self._checked = read_spec(self._source)
         except SpecError as error:
             self._refuse(error.source, error.diagnostics)
-        if strict is not None and "strict" in settable_names(self._checked):
-            constants, strict = {**constants, "strict": strict}, None
-        unclear = {name: value for name, value in keywords.given().items() if name not in settings}
+        given = keywords.given() | ({} if strict is None else {"strict": strict})
+        unclear = {name: value for name, value in given.items() if name not in settings}
         require_unambiguous(self._checked, unclear)
         self._max_steps = keywords.max_steps
         self._options = CheckOptions(

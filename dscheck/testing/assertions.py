@@ -71,7 +71,6 @@ def assert_holds(
         max_states: limit on distinct states. Reaching it fails the assertion.
         timeout: time limit in seconds. Reaching it fails the assertion.
         strict: fail on a warning too, as with `--strict`. The default is the setting of pytest or `pyproject.toml`.
-            If the spec has a constant called `strict`, the keyword sets that.
         constants: overrides of the spec's constants and timing parameters, as with `--set`.
 
     Returns:

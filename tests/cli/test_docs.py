@@ -2,7 +2,6 @@
 
 import re
 import sys
-import tomllib
 
 import click
 import pytest
@@ -36,8 +35,6 @@ def test_every_page_is_listed_once(capsys):
         ("Quick_Reference", "docs/start/quick-reference.md"),
         ("../specs/faults.md", "docs/specs/faults.md"),
         ("faults#no-such-heading", "docs/specs/faults.md"),
-        ("message-costs", "docs/specs/probabilistic.md"),
-        ("docs/trace-formats.md", "docs/reference/log-formats.md"),
         ("../../bench/README.md", "bench/README.md"),
         ("changelog", "CHANGELOG.md"),
         ("../bench/README.md#sweeps", "bench/README.md"),
@@ -62,11 +59,6 @@ def test_page_is_found_by_name_or_link(name, file, capsys):
 def test_unknown_page_fails_with_a_remedy(name, remedy, capsys):
     assert run(["docs", name]) == 2
     assert remedy in capsys.readouterr().err
-
-
-def test_former_names_lead_to_existing_pages():
-    former = tomllib.loads((ROOT / "docs" / "former-pages.toml").read_text("utf-8"))
-    assert {ROOT / "docs" / page for page in former.values()} <= set(MANUAL)
 
 
 def test_search_lists_headings_first(capsys):

@@ -31,7 +31,8 @@ vectors = counts.map(VectorClock.of)
 @given(vectors, vectors, vectors)
 def test_vectors_are_a_partial_order(a, b, c):
     assert a.compare(a) is Order.EQUAL
-    assert a.compare(b) is b.compare(a).reversed
+    opposite = {Order.BEFORE: Order.AFTER, Order.AFTER: Order.BEFORE}
+    assert b.compare(a) is opposite.get(a.compare(b), a.compare(b))
     assert (a == b) == (a.compare(b) is Order.EQUAL)
     if a <= b and b <= c:
         assert a <= c

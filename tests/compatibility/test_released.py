@@ -1,6 +1,7 @@
-"""Interfaces and saved files of released versions keep working. Never regenerate the files in `released`.
+"""The documented names of the last release exist, and the saved files of every release open.
 
-Those at its top are from 0.1. The `surface.json` of 0.8 and later lists only the names that are new.
+`released/surface.json` lists those names, and is replaced at each release. Never regenerate the other files in
+`released`. Those at its top are from 0.1.
 """
 
 import importlib
@@ -18,18 +19,7 @@ import dscheck
 from dscheck.cli import commands
 
 RELEASED = Path(__file__).with_name("released")
-
-
-def surface(part):
-    """Return the names that any release has, by export or by command."""
-    names = {}
-    for path in sorted(RELEASED.rglob("surface.json")):
-        for owner, own in json.loads(path.read_text("utf-8"))[part].items():
-            names.setdefault(owner, set()).update(own)
-    return names
-
-
-SURFACE = {part: surface(part) for part in ("python", "commands")}
+SURFACE = json.loads((RELEASED / "surface.json").read_text("utf-8"))
 
 
 def run(*arguments, stdin=""):
@@ -112,22 +102,6 @@ def test_only_a_checkpoint_with_dead_votes_restarts(name, restarts, tmp_path):
     assert ("restarted" in process.stdout) is restarts
 
 
-@pytest.mark.parametrize(
-    "target",
-    [
-        "dscheck.workflow:check_paths",
-        "dscheck.options:CheckOptions",
-        "dscheck.integrations.pygments_lexer:SpecLexer",
-        "dscheck.integrations.textmate:grammar_text",
-        "dscheck.integrations.pytest_plugin:pytest_addoption",
-        "dscheck.results.spacetime:DiagramEvent",
-    ],
-)
-def test_module_paths_still_import(target):
-    module, _, name = target.partition(":")
-    assert callable(getattr(importlib.import_module(module), name))
-
-
 @pytest.mark.second_tier
 def test_explorer_links_open():
     link = (RELEASED / "run.txt").read_text("utf-8").strip()
@@ -143,8 +117,3 @@ def test_certificates_still_prove_their_check():
     process = run("check", "centralized_lock.dsc", "--check", "all", "-v")
     assert process.returncode == 0, process.stderr
     assert "--certify" not in process.stdout
-
-
-@pytest.mark.parametrize("keyword", ["tell", "describe"])
-def test_deviation_takes_both_of_its_released_keywords(keyword):
-    assert str(dscheck.Deviation(**{keyword: lambda: "x differs"})) == "x differs"

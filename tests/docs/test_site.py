@@ -7,7 +7,6 @@ import runpy
 import shlex
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 
 import pytest
@@ -64,13 +63,6 @@ def test_the_site_has_every_page(site):
     assert all((site / f"{page}.html").is_file() for page in pages)
     front = (site / "index.html").read_text("utf-8")
     assert not [page for page in pages if f'href="{page}.html"' not in front and page != "index"]
-
-
-@pytest.mark.slow
-def test_former_addresses_forward_to_existing_pages(site):
-    for name in tomllib.loads((DOCS / "former-pages.toml").read_text("utf-8")):
-        (address,) = re.findall(r'<a href="(.*)">', (site / f"{name}.html").read_text("utf-8"))
-        assert "<article" in (site / address).read_text("utf-8")
 
 
 @pytest.mark.slow

@@ -123,13 +123,6 @@ def test_saved_scenarios_can_be_appended_to_the_spec_and_checked(typed, spec, ca
     assert [run(shlex.split(command)) for command in commands] == [0, 0, 0]
 
 
-def test_a_view_has_its_status_under_both_keys(lock_spec):
-    with ExplorerServer(lock_spec, Limits()) as server:
-        view = server.execute({"nearest": "true"})
-    assert view["told"] == view["status"] != ""
-    assert {truth["told"] == truth["status"] for truth in view["truths"]} == {True}
-
-
 @pytest.mark.parametrize(
     ("path", "host", "status"),
     [

@@ -68,9 +68,9 @@ class Deviation(AssertionError):
     The message is computed lazily, because Hypothesis raises hundreds of these while shrinking and prints one.
     """
 
-    def __init__(self, describe: Callable[[], str] = str, *, tell: Callable[[], str] | None = None) -> None:
-        """Take the function that returns the message. `tell` is another name for it."""
-        self._explain = tell or describe
+    def __init__(self, describe: Callable[[], str] = str) -> None:
+        """Take the function that returns the message."""
+        self._explain = describe
         super().__init__(self._explain)
         self._message: str | None = None
         self._trace_file: Path | None = None

@@ -268,6 +268,7 @@ LONGEST = "    query longest = max T(got) - T(sent)\n"
 NUMBER = TRIP[: TRIP.index(LONGEST)] + LONGEST
 TIMEOUT = EXPECTED_TRIP.replace("wait", "timeout")
 TIMED = "timing t:\n    param wait = 1ms in [0, 2s]\n    query long = always wait >= 1s\n    expect long\n"
+STRICT = COUNTER.replace("LIMIT", "strict")
 SEARCH = COUNTER.replace("LIMIT", "search")
 HOLDS, VIOLATES = dscheck.assert_holds, dscheck.assert_violates
 TWINS = {"compared number", "only an always query", "keyword and settings"}
@@ -297,7 +298,8 @@ CALLS = {
     "keyword and parameter": (HOLDS, TIMEOUT, [], {"timeout": 10}, "fails"),
     "parameter in settings": (HOLDS, TIMEOUT, [], {"settings": {"timeout": 10}}, "fails"),
     "keyword and settings": (HOLDS, TIMEOUT, [], {"timeout": 60, "settings": {"timeout": 25}}, "passes"),
-    "constant called strict": (VIOLATES, COUNTER.replace("LIMIT", "strict"), ["small"], {"strict": 3}, "passes"),
+    "constant called strict": (HOLDS, STRICT, [], {"strict": 1}, "fails"),
+    "strict in settings": (VIOLATES, STRICT, ["small"], {"settings": {"strict": 3}}, "passes"),
     "long timedelta": (HOLDS, TIMED, [], {"wait": timedelta(seconds=1)}, "passes"),
     "short timedelta": (VIOLATES, TIMED, ["long"], {"wait": timedelta(microseconds=999_999)}, "passes"),
     "strict keyword with a constant's value": (HOLDS, SEARCH, [], {"search": 3, "strict": True}, "fails"),
