@@ -88,7 +88,7 @@ def docstring_as_markdown(value) -> str:
             items = re.sub(r"(?m)^ {4}([*\w][*\w, .]*):", r"- `\1`:", entries)
             blocks += [heading, re.sub(r"(?m)^ +", "  ", items)]
         elif heading == "Internal:":
-            blocks.append("Its other fields are internal and deprecated. They keep working.")
+            continue
         elif ">>>" in block:
             example = re.sub(r" +# doctest: \+SKIP", "", block)
             blocks.append(f"```text\n{example}\n```")

@@ -210,7 +210,7 @@ class Messages:
     def unreadable_send(self, send: int, *, has_sender: bool) -> Doubt | None:
         """Return the doubt about an unreadable line that may be another send of a channel, before one that is read."""
         for doubt in self._trace.unparsed:
-            if not isinstance(doubt, Doubt) or doubt.place is None or Subject.MESSAGES not in doubt.subjects:
+            if doubt.place is None or Subject.MESSAGES not in doubt.subjects:
                 continue
             if not has_sender:
                 return doubt

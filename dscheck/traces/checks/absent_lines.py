@@ -9,7 +9,7 @@ A rejection that readable lines prove, such as two entries at one index, stands.
 
 from collections.abc import Collection
 
-from dscheck.traces.account import Cause, Doubt, Subject, as_doubt
+from dscheck.traces.account import Cause, Doubt, Subject
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import packed
@@ -26,7 +26,7 @@ def unreadable_between(
 
     None stands for the start or the end of the log. A reader reports only the first of several such lines.
     """
-    for doubt in map(as_doubt, trace.unparsed):
+    for doubt in trace.unparsed:
         place = doubt.place
         if doubt.cause is not Cause.UNREADABLE or place is None or doubt.subjects.isdisjoint(subjects):
             continue
@@ -44,7 +44,7 @@ def unreadable_between(
 def unreadable_among(trace: Trace, *events: Event) -> Doubt | None:
     """Return a doubt if one of some events comes from an unreadable line, such as one with two prints."""
     places = {event.place for event in events}
-    for doubt in map(as_doubt, trace.unparsed):
+    for doubt in trace.unparsed:
         if doubt.cause is Cause.UNREADABLE and doubt.place in places:
             return Doubt(doubt.cause, f"The line at {doubt.place} may have been misread.", "Repair it.", doubt.place)
     return None

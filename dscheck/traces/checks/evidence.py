@@ -21,7 +21,6 @@ from dscheck.traces.account import (
     IdentityDoubt,
     Subject,
     TimeRemedy,
-    as_doubt,
 )
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
@@ -181,7 +180,7 @@ def require_evidence(
         if finding.check not in required and _is_covered_by_linearizability(trace, finding, reviewed):
             reason = "there is only one client, and linearizability has checked its lock operations"
             reviewed[position] = TraceFinding(finding.check, TraceOutcome.NOT_ASKED, reason)
-    if doubts := [doubt for doubt in map(as_doubt, trace.unparsed) if _matters(trace, doubt, reviewed)]:
+    if doubts := [doubt for doubt in trace.unparsed if _matters(trace, doubt, reviewed)]:
         reviewed.append(unknown(INPUT, FindingKind.UNPARSED_LINES, *doubts))
     elif causality.CHECK not in required and _only_own_clocks_checked(trace, reviewed):
         problem = "Only the clocks that the recorder generated were checked, and they say nothing about the system."

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, as_doubt
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.checks import single_leader
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.doubts import with_doubts
@@ -61,7 +61,7 @@ def result_of_stack(traces: Sequence[Trace], results: Sequence[TraceResult]) -> 
 
 def _is_vacuous(trace: Trace, result: TraceResult) -> bool:
     causes = {finding.cause for finding in result.answered if finding.check != INPUT}
-    causes.update(as_doubt(doubt).cause for doubt in trace.unparsed)
+    causes.update(doubt.cause for doubt in trace.unparsed)
     is_requested = result.asked not in ((), (single_leader.CHECK,))
     return causes <= {Cause.VACUOUS} and not is_requested
 

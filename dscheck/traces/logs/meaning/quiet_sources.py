@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from dscheck.traces.account import Cause, as_doubt
+from dscheck.traces.account import Cause
 from dscheck.traces.events.event import Event, Place, QuietSource, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.logs.meaning.detection.log_fields import layout_of, message_text
@@ -110,7 +110,7 @@ def with_quiet_sources_settled(
         if not active or not is_quiet_file or may_hide_events:
             settled.append(trace)
         else:
-            unparsed = tuple(doubt for doubt in trace.unparsed if as_doubt(doubt).cause is not Cause.VACUOUS)
+            unparsed = tuple(doubt for doubt in trace.unparsed if doubt.cause is not Cause.VACUOUS)
             claims = trace.claims if is_replica else ()
             settled.append(replace(trace, unparsed=unparsed, claims=claims, is_guessed=trace.is_guessed and is_replica))
     return settled

@@ -21,7 +21,7 @@ from dscheck.language.rules.terms import (
     terms_of,
     uses,
 )
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, DurationDoubt, as_doubt
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, DurationDoubt
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
@@ -105,7 +105,7 @@ class ClaimDoubts:
         return self._unless_nodes_mismatch(with_absent_strings(finding, self._log, self._claim.violation, events))
 
     def _reading_doubts(self) -> Iterator[Gap]:
-        for doubt in map(as_doubt, self._trace.unparsed):
+        for doubt in self._trace.unparsed:
             # These affect only rules about order or time.
             if not (is_about_ties(doubt) or isinstance(doubt, DurationDoubt)):
                 yield doubt, self._variables
