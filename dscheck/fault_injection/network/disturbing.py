@@ -15,7 +15,16 @@ from itertools import count
 from random import Random
 
 from dscheck.fault_injection.network.links import Action, Disturbance, Link
-from dscheck.fault_injection.network.packets import TCP, UDP, Flow, Packet, has_data, opposite, turn_into_reset
+from dscheck.fault_injection.network.packets import (
+    TCP,
+    UDP,
+    Flow,
+    Packet,
+    has_data,
+    opens_connection,
+    opposite,
+    turn_into_reset,
+)
 from dscheck.fault_injection.network.retransmissions import Retransmissions
 
 SHARE = 0.3  # the probability that a packet on a faulty link is lost, duplicated or turned into a reset
@@ -74,6 +83,8 @@ class Disturber:
                     if self._retransmissions is not None:
                         is_data = not delays and has_data(packet, transport)
                         self._retransmissions.note_loss(flow, link, now, is_data=is_data)
+                        if not delays and opens_connection(packet, transport):
+                            self._retransmissions.keep_request(packet, flow, link, now)
         if self._retransmissions and delays and flow[0] == TCP and has_data(packet, transport):
             backoff = self._retransmissions.delay_of(flow, link, now)
             delays = [delay + backoff for delay in delays]
@@ -83,6 +94,8 @@ class Disturber:
         """Hold the clock of the run while TCP is about to resend what a fault has dropped, and return whether it is."""
         if not self._retransmissions:
             return False
+        for packet, flow, link, delay in self._retransmissions.repeated_requests(now, self._is_cut):
+            self._hold(packet, flow, link[1], now, delay)
         return self._retransmissions.update(now, self._is_cut, self._last_held.__contains__)
 
     def _is_cut(self, link: Link) -> bool:

@@ -8,19 +8,23 @@ that would be wrong in two ways:
 - After 13 s of losses, the kernel would pause for up to 13 s more, and such late messages expose bugs. So the switch
   delays the first retransmission until the kernel would have sent it: 0.2, 0.6, 1.4, 3 s … after the first loss.
 
+The kernel repeats a connection request only after a whole second, which a run would have to wait for after each
+partition. So the switch keeps a dropped request, and delivers it itself at that time of the run's clock.
+
 A switch that falls behind loses packets too, without any fault. `AccidentalLosses` holds the clock for those.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from math import inf
 
 from dscheck.base.record import mutable
 from dscheck.fault_injection.idle_time.run_clock import Hold
 from dscheck.fault_injection.network.links import Link
-from dscheck.fault_injection.network.packets import Flow, opposite
+from dscheck.fault_injection.network.packets import Flow, Packet, opposite
 
 _FIRST_PAUSE = 0.2  # seconds; TCP_RTO_MIN of Linux. Each further pause is twice as long,
 _MAX_PAUSE = 120.0  # up to TCP_RTO_MAX.
+_REQUEST_PAUSE = 1.0  # between two connection requests; TCP_TIMEOUT_INIT of Linux
 _MAX_REPAIR_SECONDS = 2.0  # TCP repeats a connection request after one second, and data sooner.
 POLL_SECONDS = 0.01  # between two looks at the sockets; one that is closed meanwhile sends nothing
 
@@ -43,6 +47,7 @@ class Retransmissions:
     def __init__(self, awaits_acknowledgement: Callable[[str, Flow], bool]) -> None:
         self._awaits_acknowledgement = awaits_acknowledgement
         self._losses: dict[Link, dict[Flow, _Loss]] = {}
+        self._requests: dict[tuple[Link, Flow], tuple[Packet, float]] = {}  # each with the time of its loss
         self._hold = Hold()
 
     def note_loss(self, flow: Flow, link: Link, now: float, *, is_data: bool) -> None:
@@ -53,6 +58,21 @@ class Retransmissions:
             loss.first_time = min(loss.first_time, now)
         # A lost acknowledgement stalls the other end.
         self._losses.setdefault((link[1], link[0]), {}).setdefault(opposite(flow), _Loss())
+
+    def keep_request(self, packet: Packet, flow: Flow, link: Link, now: float) -> None:
+        """Keep a connection request that was dropped."""
+        self._requests[link, flow] = packet, now
+
+    def repeated_requests(
+        self, now: float, is_cut: Callable[[Link], bool]
+    ) -> Iterator[tuple[Packet, Flow, Link, float]]:
+        """Yield each kept request whose link works again and whose sender still waits, with the delay of its turn."""
+        for (link, flow), (packet, lost_time) in list(self._requests.items()):
+            if is_cut(link) or is_cut((link[1], link[0])):
+                continue
+            del self._requests[link, flow]
+            if self._awaits_acknowledgement(link[0], flow):
+                yield packet, flow, link, _REQUEST_PAUSE - (now - lost_time) % _REQUEST_PAUSE
 
     def delay_of(self, flow: Flow, link: Link, now: float) -> float:
         """Return by how much to delay a packet with a payload that no fault drops."""

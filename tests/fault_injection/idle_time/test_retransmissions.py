@@ -9,7 +9,7 @@ from dscheck.fault_injection.network.disturbing import Disturber
 from dscheck.fault_injection.network.links import Action, Disturbance
 from dscheck.fault_injection.network.packets import flow_of
 from dscheck.fault_injection.network.retransmissions import AccidentalLosses, Retransmissions
-from tests.support.generators.packets import tcp
+from tests.support.generators.packets import SYN, tcp
 
 LINK = ("1", "2")
 
@@ -68,3 +68,27 @@ def test_accidental_loss_holds_the_clock_until_it_is_repaired(is_undelivered, no
     losses.note_loss(0)
     assert losses.update(0)
     assert losses.update(now) == is_held
+
+
+@pytest.mark.parametrize(("length", "due"), [(0.3, 1), (13.5, 14)])
+def test_connection_request_is_repeated_without_holding_the_clock(length, due):
+    connection = Connection(Action.CUT)
+    disturber = connection.disturber
+    request = tcp(1, 2, SYN)
+    assert disturber.passing(request, *flow_of(request), LINK, 0) == 0
+    assert not disturber.awaits_retransmission(length / 2)
+    assert disturber.next_time() is None
+    disturber.end("1")
+    assert not disturber.awaits_retransmission(length)
+    assert disturber.next_time() == pytest.approx(due)
+    assert disturber.release(inf) == [("2", request)]
+
+
+def test_abandoned_connection_request_is_not_repeated():
+    connection = Connection(Action.CUT)
+    request = tcp(1, 2, SYN)
+    connection.disturber.passing(request, *flow_of(request), LINK, 0)
+    connection.is_acknowledged = True
+    connection.disturber.end("1")
+    assert not connection.disturber.awaits_retransmission(3)
+    assert connection.disturber.next_time() is None
