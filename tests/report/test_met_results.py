@@ -123,6 +123,20 @@ def test_the_short_form_of_a_search_states_what_it_rests_on(more, options, expec
     assert re.search(expected, str(report), re.DOTALL)
 
 
+@pytest.mark.parametrize(
+    ("more", "is_bug"),
+    [
+        ("invariant tiny: A.n < 2\ncheck c expect violates tiny", True),
+        ("reachable far: A.n > 5\ncheck c expect violates far", False),
+        ("check c expect holds", False),
+    ],
+)
+def test_the_headline_of_a_met_check_names_an_expected_bug(more, is_bug):
+    report = dscheck.check_text(f"{COUNTER}{more}\n", checks="c")
+    (headline,) = [line for line in str(report).splitlines() if line.startswith("MET")]
+    assert ("found the expected bug" in headline) is is_bug
+
+
 def test_details_are_printed_for_the_only_check_and_on_request():
     assert "6 states, 5 transitions" in str(dscheck.check_text(COUNTER))
     report = dscheck.check_text(COUNTER + "check c expect holds\n")
@@ -131,7 +145,7 @@ def test_details_are_printed_for_the_only_check_and_on_request():
 
 
 @pytest.mark.second_tier
-def test_the_first_command_of_the_readme_takes_at_most_twenty_lines(monkeypatch):
+def test_the_met_checks_of_an_example_take_at_most_twenty_lines(monkeypatch):
     monkeypatch.chdir(examples_folder().parent)
     lines = str(dscheck.check(f"{examples_folder().name}/last_writer_wins.dsc")).splitlines()
     assert len(lines) <= 20

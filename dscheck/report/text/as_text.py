@@ -10,7 +10,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.report.text.assumptions import Qualifier, caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
 from dscheck.report.text.met_results import met_lines, setting_words, switched_off_text, usual_settings
-from dscheck.report.text.run_ending import deciding_first, deciding_run, uncounted_text, with_length
+from dscheck.report.text.run_ending import deciding_first, deciding_run, uncounted_text, violation_name, with_length
 from dscheck.report.text.status import (
     ANSWERED,
     KEY,
@@ -141,11 +141,14 @@ def _closing_notes(file: FileResult, check: CheckResult, deferred: Sequence[str]
 
 
 def _check_headline(file: FileResult, check: CheckResult, name_width: int, style: Style) -> list[str]:
-    """State the failure of a check with the location of its property, or else the expectation."""
+    """State the failure of a check with the location of its property, or its expected bug, or else the expectation."""
     is_interrupted_violation = check.interrupted and status(check)[0] == "MET"
-    if check.met is not False and not is_interrupted_violation:
-        return [headline(file, check, _expected(check), name_width=name_width, style=style)]
     run = deciding_run(check)
+    if check.met is not False and not is_interrupted_violation:
+        description = _expected(check)
+        if check.met and run is not None and not run.shows:  # `MET` alone would read as "the protocol is correct".
+            description = f"found the expected bug: {printable(violation_name(run))}"
+        return [headline(file, check, description, name_width=name_width, style=style)]
     left = LEFT + max(name_width, display_width(check.name)) + 2
     reason = check.reason if run is None else check.reason + uncounted_text(run)
     first, *others = sentence_lines(reason, WIDTH - left) or [""]

@@ -53,10 +53,11 @@ def with_length(subject: str, counterexample: Counterexample) -> str:
 
 def violation_text(counterexample: Counterexample) -> str:
     """Return a headline such as `mutex is violated in 4 steps` or `deadlock at the start`."""
-    return with_length(counterexample.shows or _violated(counterexample), counterexample)
+    return with_length(counterexample.shows or violation_name(counterexample), counterexample)
 
 
-def _violated(run: Counterexample) -> str:
+def violation_name(run: Counterexample) -> str:
+    """Return `mutex is violated` or `deadlock`."""
     return "deadlock" if run.property == "deadlock" else f"{run.property} is violated"
 
 
