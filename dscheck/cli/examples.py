@@ -2,6 +2,7 @@
 
 import os
 import re
+from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,6 +19,13 @@ from dscheck.results.verdict import EXIT_MET
 
 _RULES = "rules"  # the subfolder of the rule files
 _INDEX_ROW = re.compile(r"\| \[(\w+)\]\((?:rules/)?\1\.dsc\) \| (.*) \|")
+
+
+class _Example(NamedTuple):
+    """The files or folders to copy, by the names of their copies, and what to do with them."""
+
+    sources: dict[str, Path]
+    next_step: str
 
 
 class _TimedLogs(NamedTuple):
@@ -59,60 +67,67 @@ def _complete_name(_context: click.Context, _parameter: click.Parameter, prefix:
 
 
 @click.command()
-@click.argument("name", metavar="[NAME]", required=False, shell_complete=_complete_name)
+@click.argument("names", metavar="[NAME]...", nargs=-1, shell_complete=_complete_name)
 @click.option("--all", "copies_all", is_flag=True, help="Copy the folders specs/ and traces/, which the manual uses.")
-def examples(name: str | None, copies_all: bool) -> int:
-    """List the example specs by topic, or copy the example NAME into the current folder.
+def examples(names: tuple[str, ...], copies_all: bool) -> int:
+    """List the example specs by topic, or copy the named examples into the current folder.
 
     \b
     Examples:
       dscheck examples
-      dscheck examples paxos
+      dscheck examples paxos raft
       dscheck examples --all
 
     An example's certificate or logs are copied too. Existing files are never overwritten.
     """
+    if copies_all and names:
+        raise click.UsageError("--all copies every example; remove either it or NAME")
     if copies_all:
-        if name is not None:
-            raise click.UsageError("--all copies every example; remove either it or NAME")
-        _copy_here({"specs": examples_folder(), "traces": _traces_folder()})
-        command = dscheck_command("check", ["specs/payment.dsc::naive"])
-        write_stdout(f"wrote specs/ and traces/\nnext:  {command}\n")
-        return EXIT_MET
-    if name is None:
+        folders = {"specs": examples_folder(), "traces": _traces_folder()}
+        _copy_examples([_Example(folders, dscheck_command("check", ["specs/payment.dsc::naive"]))])
+    elif names:
+        distinct = dict.fromkeys(name.removesuffix(".dsc") for name in names)
+        with TemporaryDirectory() as scratch:
+            _copy_examples([_example(name, Path(scratch)) for name in distinct])
+    else:
         write_stdout(_listing())
-        return EXIT_MET
-    name = name.removesuffix(".dsc")
-    if logs := _TIMED_LOGS.get(name):
-        _copy_here({name: _traces_folder() / logs.folder})
-        options = ("--rules", f"{name}/steps.dsc", "--spec", f"{name}/{name}.dsc", *logs.options, "--durations")
-        write_stdout(f"wrote {name}/\nnext:  {dscheck_command('verify', [f'{name}/{logs.run}'], *options)}\n")
-        return EXIT_MET
-    if name in _PROGRAMS:
-        run_file = _copy_program(name)
-        write_stdout(f"wrote {name}/\nnext:  {dscheck_command('run', [run_file])}\n")
-        return EXIT_MET
-    files = _files_of(name)
-    _copy_here({file.name: file for file in files})
-    command = dscheck_command("check", [files[0].name])
-    if files[0].parent.name == _RULES:
-        command = f"edit its templates, and run {dscheck_command('verify', ['LOG'], '--rules', files[0].name)}"
-    write_stdout(f"wrote {' and '.join(file.name for file in files)}\nnext:  {command}\n")
     return EXIT_MET
 
 
-def _copy_program(name: str) -> str:
-    """Copy a program, its run file and any rule file into a new folder, and return the path of the run file."""
+def _copy_examples(chosen: Sequence[_Example]) -> None:
+    """Copy all of the examples or none, and print the next step for each."""
+    _copy_here({name: source for example in chosen for name, source in example.sources.items()})
+    for example in chosen:
+        written = (f"{name}/" if source.is_dir() else name for name, source in example.sources.items())
+        write_stdout(f"wrote {' and '.join(written)}\nnext:  {example.next_step}\n")
+
+
+def _example(name: str, scratch: Path) -> _Example:
+    """Look up an example. The folder of a program is assembled in `scratch`."""
+    if logs := _TIMED_LOGS.get(name):
+        options = ("--rules", f"{name}/steps.dsc", "--spec", f"{name}/{name}.dsc", *logs.options, "--durations")
+        command = dscheck_command("verify", [f"{name}/{logs.run}"], *options)
+        return _Example({name: _traces_folder() / logs.folder}, command)
+    if name in _PROGRAMS:
+        return _program(name, scratch / name)
+    files = _files_of(name)
+    command = dscheck_command("check", [files[0].name])
+    if files[0].parent.name == _RULES:
+        command = f"edit its templates, and run {dscheck_command('verify', ['LOG'], '--rules', files[0].name)}"
+    return _Example({file.name: file for file in files}, command)
+
+
+def _program(name: str, folder: Path) -> _Example:
+    """Assemble a program, its run file and any rule file in a new folder."""
     problem = name.removesuffix("_run")
     programs = _traces_folder() / "run"
     run_file = f"{problem}.run.toml"
     rules = examples_folder().glob(f"{_RULES}/{_BORROWED_RULES.get(problem, problem)}_rules.dsc")
-    with TemporaryDirectory() as folder:
-        for source in (*programs.glob(f"{problem}[._]*"), *rules):
-            Path(folder, source.name).write_bytes(source.read_bytes())
-        Path(folder, run_file).write_bytes((programs / run_file).read_bytes().replace(_RULES_FROM_PROGRAMS, b""))
-        _copy_here({name: Path(folder)})
-    return f"{name}/{run_file}"
+    folder.mkdir()
+    for source in (*programs.glob(f"{problem}[._]*"), *rules):
+        (folder / source.name).write_bytes(source.read_bytes())
+    (folder / run_file).write_bytes((programs / run_file).read_bytes().replace(_RULES_FROM_PROGRAMS, b""))
+    return _Example({name: folder}, dscheck_command("run", [f"{name}/{run_file}"]))
 
 
 def _traces_folder() -> Path:
@@ -143,7 +158,7 @@ def _listing() -> str:
     lines += [f"  {name:<{width}}  {logs.description}" for name, logs in _TIMED_LOGS.items()]
     lines += ["", "Programs with run files, for dscheck run"]
     lines += [f"  {name:<{width}}  {description}" for name, description in _PROGRAMS.items()]
-    lines += ["", "Copy one into this folder with `dscheck examples NAME`, or all specs and logs with --all."]
+    lines += ["", "Copy some into this folder with `dscheck examples NAME...`, or all specs and logs with --all."]
     return "\n".join(lines).lstrip() + "\n"
 
 
@@ -154,7 +169,7 @@ def _files_of(name: str) -> list[Path]:
         containing = sorted((known for known in _names() if word in known), key=len)
         similar = next(iter(containing), "") or closest(word, _names())
         remedy = f"did you mean `{similar}`?" if similar else "run `dscheck examples` to list them"
-        raise UserError(f"there is no example `{name}`", remedy)
+        raise UserError(f"there is no example `{name}`, so nothing was copied", remedy)
     paths = (_paths()[name], examples_folder() / f"{name}.proofs.json")
     return [path for path in paths if path.exists()]
 

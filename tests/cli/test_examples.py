@@ -57,6 +57,26 @@ def test_a_spec_is_copied_with_its_certificate(name, files, tmp_path):
     assert copies == {file: (SPECS / file).read_bytes() for file in files}
 
 
+def test_several_examples_are_copied_once_each(tmp_path, capsys):
+    assert run(["examples", "cristian", "lock_run", "lease", "election_run", "cristian.dsc"]) == 0
+    assert {path.name for path in tmp_path.iterdir()} == {"cristian.dsc", "lock_run", "lease", "election_run"}
+    assert [path.name for path in (tmp_path / "election_run").glob("*.toml")] == ["election.run.toml"]
+    assert capsys.readouterr().out.count("next:") == 4
+
+
+def test_a_misspelt_name_among_several_copies_nothing(tmp_path, capsys):
+    assert run(["examples", "cristian", "lock_run", "paxo", "raft"]) == 2
+    output = capsys.readouterr()
+    assert "`paxo`, so nothing was copied" in output.err
+    assert (output.out, list(tmp_path.iterdir())) == ("", [])
+
+
+def test_an_existing_file_among_several_examples_copies_nothing(tmp_path, capsys):
+    (tmp_path / "raft.dsc").write_text("mine")
+    assert run(["examples", "cristian", "lock_run", "raft"]) == 2
+    assert (capsys.readouterr().out, [path.read_text() for path in tmp_path.iterdir()]) == ("", ["mine"])
+
+
 def test_rule_file_is_copied_with_advice_to_verify(tmp_path, capsys):
     assert run(["examples", "raft_rules"]) == 0
     assert (tmp_path / "raft_rules.dsc").read_bytes() == (SPECS / "rules" / "raft_rules.dsc").read_bytes()
