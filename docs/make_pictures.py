@@ -44,16 +44,11 @@ def from_spec(spec: str, check: str, number: int = 1) -> Recipe:
     return Recipe((command, f"report saved.json --run {number} --format svg"), (0, 0))
 
 
-WORDS = (
-    "--word 'Process {node} entering critical section=acquire' --word 'Process {node} exiting critical section=release'"
-)
 WORDS_OF_REPLICAS = "--word '{node} applies {index}: {entry...}$=apply' --word '{node} restarts=recover'"
 PICTURES = {
     "charged_twice": from_spec("payment", "naive"),
-    "two_holders": Recipe(
-        (f"verify sentences_faulty.log {WORDS} --format svg",),
-        (1,),
-        excerpt=("traces/plain/sentences_faulty.log", ""),
+    "shared_term": Recipe(
+        ("verify leader_faulty.csv --format svg",), (1,), excerpt=("traces/plain/leader_faulty.csv", "")
     ),
     "diverged_replicas": Recipe(
         (f"verify applied.log {WORDS_OF_REPLICAS} --format svg",), (1,), excerpt=("traces/replicas/applied.log", "")

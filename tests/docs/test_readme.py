@@ -11,9 +11,8 @@ from typing import NamedTuple
 
 import pytest
 
-import dscheck
 from dscheck.cli.commands import run as command_line
-from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.manual import ROOT, abridged
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the commands are for a POSIX shell")
 
@@ -29,10 +28,6 @@ class Command(NamedTuple):
 
     line: str
     output: str | None = None
-
-
-def without_seconds(report: str) -> str:
-    return re.sub(r"\d+\.\d+ s$", "… s", report, flags=re.MULTILINE)
 
 
 def readme_commands() -> list[Command]:
@@ -59,12 +54,11 @@ def type_commands(commands: list[Command], folder: Path, environment: dict[str, 
             ["sh", "-c", line], cwd=folder, env={**environment, "PATH": path, "NO_COLOR": "1"},
             capture_output=True, encoding="utf-8", check=False,
         )  # fmt: skip
-        code = 0
-        if "dscheck verify" in command.line:  # Without templates, the log of sentences only gets a draft.
-            code = 1 if "--word" in command.line else 2
+        code = 1 if "dscheck verify" in command.line else 0
         assert run.returncode == code, command.line + run.stdout + run.stderr
         if command.output is not None:  # Standard error has progress lines, which depend on timing.
-            assert without_seconds(run.stdout) == without_seconds(command.output)
+            shown = command.output.strip()
+            assert abridged(run.stdout.strip(), shown) == shown
         if is_run:
             assert re.search(r"pause +\d +FAILED +mutual-exclusion", run.stdout), run.stdout
 
@@ -74,34 +68,24 @@ def without_installation(command: Command) -> Command:
     return Command(" && ".join(parts), command.output)
 
 
-def test_the_command_with_templates_is_the_drafted_one():
-    draft, stated = (command for command in readme_commands() if "dscheck verify" in command.line)
-    assert f" {stated.line}\n" in draft.output
-
-
 def test_spec_shown_is_the_shipped_one():
     shipped = (ROOT / "specs" / "payment.dsc").read_text("utf-8")
     assert re.sub(r"(?m)^#.*\n", "", shipped) == SPEC
 
 
+def test_log_shown_is_the_one_that_is_verified():
+    (shown,) = [text for mark, _, text in BLOCK.findall(README) if mark == "log"]
+    (path,) = re.findall(r"(?m)^dscheck verify (\S+)$", README)
+    assert (ROOT / path).read_text("utf-8") == shown
+
+
 @pytest.mark.second_tier
 def test_the_timing_block_has_the_answer_shown(tmp_path, monkeypatch, capsys):
-    (answer,) = [text for mark, _, text in BLOCK.findall(README) if mark == "answer"]
+    (answer,) = [text.strip() for mark, _, text in BLOCK.findall(README) if mark == "answer"]
     monkeypatch.chdir(tmp_path)
     Path("lease.dsc").write_text(TIMING_BLOCK, "utf-8")
     assert command_line(["check", "lease.dsc"]) == 0
-    assert without_seconds(capsys.readouterr().out) == without_seconds(answer)
-    required = TIMING_BLOCK.replace(" for trusted", "\n    expect safe")
-    assert not dscheck.check_text(required).ok
-    assert dscheck.check_text(required.replace("9.9s", "9.8s")).ok
-
-
-@pytest.mark.second_tier
-def test_the_spec_meets_the_liveness_property_shown_only_with_fairness():
-    (liveness,) = re.findall(r"`(eventually .*?)`", README)
-    spec = f"{SPEC}{liveness}\n"
-    assert not dscheck.check_text(spec, checks="fixed").ok
-    assert dscheck.check_text(spec.replace("action pay", "fair action pay"), checks="fixed").ok
+    assert abridged(capsys.readouterr().out.strip(), answer) == answer
 
 
 @pytest.mark.second_tier
@@ -111,7 +95,7 @@ def test_the_tests_shown_pass(monkeypatch):
     names = {}
     exec(text, names)
     tests = [function for name, function in names.items() if name.startswith("test_")]
-    assert [test() for test in tests] == [None, None]
+    assert [test() for test in tests] == [None]
 
 
 @pytest.mark.second_tier
