@@ -1,7 +1,7 @@
 """Tests the Windows wheel under Wine and the arm64 Linux wheel under qemu, on x86-64 Linux.
 
 Each wheel is built, installed into a Python for its platform and run on the example specs. All expectations must be
-met, with the same counts as on this machine. Under Wine, tests/platforms runs too. See CONTRIBUTING.md for the setup.
+met, with the same counts as on this machine. Under Wine, tests/platforms runs too. See tests/README.md for the setup.
 """
 
 import argparse
@@ -135,4 +135,4 @@ if __name__ == "__main__":
     try:
         main()
     except FileNotFoundError as error:
-        sys.exit(f"error: {error.filename} was not found; CONTRIBUTING.md lists what to install")
+        sys.exit(f"error: {error.filename} was not found; tests/README.md lists what to install")

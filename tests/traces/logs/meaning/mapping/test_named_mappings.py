@@ -106,7 +106,7 @@ def test_a_saved_failover_is_recognized_and_accepted_unless_forged(name, layout,
 @pytest.mark.parametrize("name", SERVERS)
 def test_a_real_failover_is_accepted_unless_forged(name, tmp_path):
     if not SERVERS[name]:
-        pytest.skip(f"{name} is not installed; see CONTRIBUTING.md")
+        pytest.skip(f"{name} is not installed; see tests/README.md")
     getattr(real_failovers, name.replace("-", "_"))(tmp_path)
     assert_only_the_forgery_is_rejected(name, logs_in(tmp_path), as_files, tmp_path / "copy", mapping=name)
 
