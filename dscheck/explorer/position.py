@@ -17,6 +17,7 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.property_kinds import Claim, Method
 from dscheck.base.source import SourceFile
+from dscheck.explorer.link_migration import LinkMigration
 from dscheck.language.analysis import read_spec
 from dscheck.model_checking.explanations.descriptions import Describer, describe_run, describe_step, failure_text
 from dscheck.model_checking.explanations.disabled_actions import NOT_DUE, DisabledStep, disabled_steps
@@ -39,12 +40,11 @@ from dscheck.model_checking.semantics.step import Transition, initial_states
 from dscheck.model_checking.timing.runs.history import extended, timed_run
 from dscheck.model_checking.timing.runs.times import can_repeat, last_gap
 from dscheck.model_checking.verdicts.counterexamples import explain_bound
-from dscheck.model_checking.verdicts.link_formats import LinkFormats
 from dscheck.model_checking.verdicts.scenarios.replay import runs_before
 from dscheck.model_checking.verdicts.timed_runs import shows_in_real_time, with_real_times
 from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.counterexample import Counterexample, Reason, Step
-from dscheck.results.links import FORMAT_2, FORMAT_3, MAX_STEPS, Move, RunLink, spec_checksum
+from dscheck.results.links import MAX_STEPS, Move, RunLink, spec_checksum, spec_field
 from dscheck.results.marked_text import bindings_text
 from dscheck.results.times_with_units import with_unit
 
@@ -98,7 +98,7 @@ class _Model:
         if is_drift_free:
             plan = plan.without_drift()
         self.check, self.system = plan.name, lower(checked, plan.configuration)
-        self.formats = LinkFormats(checked, plan, self.system)
+        self.migration = LinkMigration(checked, plan, self.system)
         self.initial, failures = initial_states(self.system)
         if not self.initial:
             raise UserError(f"there is no initial state: {', '.join(map(failure_text, failures))}")
@@ -119,26 +119,12 @@ class _Model:
 _cached_model = lru_cache(maxsize=8)(_Model)
 
 
-def _checksum_of(address: RunLink) -> str:
-    """Return the checksum of the spec in a link, without the suffix that names the link's format."""
-    return address.spec.removesuffix(FORMAT_2).removesuffix(FORMAT_3)
-
-
 def _require_followable(source: SourceFile, address: RunLink) -> None:
     """Raise `UserError` if a link belongs to another version of the spec, or is too long."""
-    if address.steps and _checksum_of(address) not in {"", spec_checksum(source)}:
+    if address.steps and address.checksum not in {"", spec_checksum(source)}:
         raise UserError("this run was taken in another version of the spec", "restore that version, or start a new run")
     if len(address.steps) > MAX_STEPS:
         raise UserError(f"an interactive run has at most {MAX_STEPS:,} steps", "use `dscheck simulate` for longer runs")
-
-
-def _without_format_1(model: _Model, address: RunLink) -> RunLink:
-    """Renumber the start and the moves of a link of format 1, whose checksum has no suffix. See `LinkFormats`."""
-    has_format_1 = bool(address.steps or address.start) and address.spec == _checksum_of(address)
-    if not has_format_1 or not model.formats.checksum.endswith((FORMAT_2, FORMAT_3)):
-        return address
-    start, moves = model.formats.migrated(address.start, address.steps)
-    return replace(address, start=start, steps=moves)
 
 
 def _follow(model: _Model, address: RunLink) -> tuple[tuple[Move, ...], tuple[Transition, ...]]:
@@ -151,9 +137,7 @@ def _follow(model: _Model, address: RunLink) -> tuple[tuple[Move, ...], tuple[Tr
     moves = []
     steps = []
     for number, saved in enumerate(address.steps, start=1):
-        move = saved
-        if state is not None and address.spec.endswith(FORMAT_2):
-            move = model.formats.reclassified(saved, state)
+        move = saved if state is None else model.migration.from_format_2(address, saved, state)
         step = None if state is None else model.taken(state, *move)
         if step is None:
             raise UserError(f"step {number} of this run cannot be taken", "make sure that the whole link was copied")
@@ -185,9 +169,9 @@ class Position:
         model = _cached_model(source, address.check, address.settings, is_drift_free=address.is_drift_free)
         if address.start >= len(model.initial):
             raise UserError(f"there are only {len(model.initial)} initial states")
-        address = _without_format_1(model, address)
+        address = model.migration.from_format_1(address)
         moves, steps = _follow(model, address)
-        self.address = replace(address, steps=moves, check=model.check, spec=model.formats.checksum)
+        self.address = replace(address, steps=moves, check=model.check, spec=spec_field(source))
         self.system: System = model.system
         self.initial = model.initial
         self._model = model

@@ -24,7 +24,7 @@ class RunLink:
         settings: the `--set` overrides.
         start: the index of the initial state.
         steps: the moves taken from that state.
-        spec: the checksum of the spec in which the run was made, and `FORMAT_2` or `FORMAT_3` if the moves have it.
+        spec: the checksum of the spec in which the run was made, followed by the format of the moves.
         loop: for a lasso, the number of steps before its cycle. It is ignored unless the others are a fair cycle.
         is_drift_free: whether the run is taken at drift 0. A `--set` could not override the drift of a check.
     """
@@ -36,6 +36,11 @@ class RunLink:
     spec: str = ""
     loop: int | None = None
     is_drift_free: bool = False
+
+    @property
+    def checksum(self) -> str:
+        """The checksum of the spec, without the format."""
+        return self.spec.removesuffix(FORMAT_2).removesuffix(FORMAT_3)
 
     def __str__(self) -> str:
         parts = [("check", self.check), *(("set", f"{key}={value}") for key, value in self.settings)]
@@ -69,3 +74,8 @@ def spec_checksum(source: SourceFile) -> str:
     """Return a CRC-32 of the spec as eight hex digits, ignoring comments, blank lines and line endings."""
     lines = (line.partition("#")[0].rstrip() for line in source.text.splitlines())
     return f"{crc32('/'.join(filter(None, lines)).encode()):08x}"
+
+
+def spec_field(source: SourceFile) -> str:
+    """Return the `spec` of a new link into this spec."""
+    return spec_checksum(source) + FORMAT_3

@@ -1,4 +1,4 @@
-"""Explorer links of format 1 into checks whose steps have other numbers in format 2."""
+"""Explorer links of format 1 into checks whose steps have other numbers in later formats."""
 
 import json
 from dataclasses import replace
@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 
+import dscheck
 from dscheck.base.diagnostics import UserError
 from dscheck.base.source import SourceFile
 from dscheck.explorer.position import Position
+from dscheck.model_checking.verdicts.next_command import link_in
 from dscheck.results.links import parse_link
 
 pytestmark = pytest.mark.second_tier
@@ -47,6 +49,15 @@ def test_an_impossible_move_of_format_1_is_refused(move):
         opened(SAVED[-1], replace(parse_link(SAVED[-1]["run"]), steps=(move,)))
 
 
-def test_a_link_is_not_marked_if_both_formats_agree():
+def test_a_link_keeps_its_moves_if_the_formats_agree():
     link = parse_link((HERE / "released" / "run.txt").read_text("utf-8"))
-    assert Position(SourceFile.read(HERE / "released" / "centralized_lock.dsc"), link).address == link
+    address = Position(SourceFile.read(HERE / "released" / "centralized_lock.dsc"), link).address
+    assert address == replace(link, spec=f"{link.spec}-3")
+
+
+def test_a_new_link_is_written_and_opened_without_a_migration(monkeypatch):
+    monkeypatch.delattr("dscheck.explorer.link_migration.lower")
+    path = HERE.parents[1] / "specs" / "lost_update.dsc"
+    (run,) = dscheck.check(path, checks="unprotected").checks[0].counterexamples
+    position = Position(SourceFile.read(path), parse_link(link_in(run.open_with)))
+    assert len(position.run.steps) == run.length

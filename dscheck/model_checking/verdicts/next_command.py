@@ -15,8 +15,7 @@ from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.semantics.moves import numbered_transitions
 from dscheck.model_checking.semantics.replay import Run
 from dscheck.model_checking.semantics.step import initial_states
-from dscheck.model_checking.verdicts.link_formats import LinkFormats
-from dscheck.results.links import MAX_STEPS, Move, RunLink
+from dscheck.results.links import MAX_STEPS, Move, RunLink, spec_field
 
 _MAX_REPEATED_STATES = 100_000  # A search of this size takes about a second.
 
@@ -94,7 +93,7 @@ class NextCommands:
             settings=tuple(self.options.constants.items()),
             start=initial_states(system)[0].index(run.states[0]),
             steps=moves_of(system, run),
-            spec=LinkFormats(self.checked, self.plan, system).checksum,
+            spec=spec_field(source),
             loop=None if cycle_length is None else len(run.steps) - cycle_length,
             is_drift_free=self.is_drift_free,
         )

@@ -62,7 +62,7 @@ class Lowering:
             and one guard accepts both honest and Byzantine signatures. The result is fit only for invariants, without
             recovery, and if `said` reads no signature that a guard tests; see `engines.sat_proofs`.
         link_format_1: Whether to divide the steps into rules as format 1 of explorer links does. Such a system has
-            the same steps, but is unfit for verdicts; see `verdicts.link_formats`.
+            the same steps, but is unfit for verdicts; see `explorer.link_migration`.
         link_format_2: Likewise for format 2, which takes a retry for useful after a few replies or iterations.
         broadcasting_hooks: The process sets whose `on start` or `on recover` can send several messages.
         asymmetric: The first construct that breaks the symmetry of each process set.

@@ -1,10 +1,11 @@
-"""The formats of the moves in an explorer link, and the migrations to the last one.
+"""The migration of explorer links of formats 1 and 2. New links have format 3, and need none.
 
 A move is a position among the rules and their transitions. Format 3 uses the rules of the search. Format 2 has the same
 rules, but its test for futile retries follows only short chains and loops. Format 1 divides the same steps into other
 rules: it has no variants for Byzantine signatures or stopped timers, and simpler tests for retries and for repeated
-quorums. It also lacks the faults that `down` and `linked` imply, and a recovery keeps the votes on failed links. A link
-is marked with the earliest format whose rules are those of its check.
+quorums. It also lacks the faults that `down` and `linked` imply, and a recovery keeps the votes on failed links.
+
+The checksum in a link ends in `-3` or `-2`, and has no suffix in format 1.
 """
 
 from collections.abc import Iterator, Sequence
@@ -22,13 +23,13 @@ from dscheck.model_checking.model.settings import configure
 from dscheck.model_checking.model.system import Rule, System
 from dscheck.model_checking.semantics.moves import numbered_transitions
 from dscheck.model_checking.semantics.step import Transition, initial_states, rule_transitions
-from dscheck.results.links import FORMAT_2, FORMAT_3, Move, spec_checksum
+from dscheck.results.links import FORMAT_2, Move, RunLink
 
 _BOOKKEEPING = frozenset({"kept", "due", "receipts"})  # The roles of the variables whose values depend on the format.
 
 
-class LinkFormats:
-    """The link formats for the transition system of one check."""
+class LinkMigration:
+    """Translates older links into one check. It lowers the spec in an older way only when such a link is opened."""
 
     def __init__(self, checked: CheckedSpec, plan: Plan, system: System) -> None:
         self._checked = checked
@@ -54,21 +55,19 @@ class LinkFormats:
                 return second
         return None
 
-    @cached_property
-    def checksum(self) -> str:
-        """The `spec` field of a link whose moves refer to the rules of the system."""
-        checksum = spec_checksum(self._checked.source)
-        with suppress(SpecError):
-            if self._first.rules == self._system.rules:
-                return checksum
-        return checksum + (FORMAT_2 if self._second is None else FORMAT_3)
-
-    def migrated(self, start: int, moves: Sequence[Move]) -> tuple[int, tuple[Move, ...]]:
-        """Translate the index of the initial state and the moves of a run from format 1.
+    def from_format_1(self, link: RunLink) -> RunLink:
+        """Renumber the start and the moves of a link if it has format 1.
 
         Raises:
             UserError: A move cannot be taken.
         """
+        has_format_1 = bool(link.steps or link.start) and link.spec == link.checksum
+        if not has_format_1 or self._first.rules == self._system.rules:
+            return link
+        start, moves = self._renumbered(link.start, link.steps)
+        return replace(link, start=start, steps=moves)
+
+    def _renumbered(self, start: int, moves: Sequence[Move]) -> tuple[int, tuple[Move, ...]]:
         first, second = self._first, self._system
         firsts, seconds = initial_states(first)[0], initial_states(second)[0]
         if start >= len(firsts):
@@ -96,10 +95,10 @@ class LinkFormats:
                 raise refusal
         return start, tuple(result)
 
-    def reclassified(self, move: Move, state: State) -> Move:
-        """Translate a move from format 2, in which it may belong to the other variant of an action that can retry."""
+    def from_format_2(self, link: RunLink, move: Move, state: State) -> Move:
+        """Translate a move if its link has format 2, where it may belong to the other variant of a retrying action."""
         number, index = move
-        second = self._second
+        second = self._second if link.spec.endswith(FORMAT_2) else None
         if second is None or number >= len(second.rules) or second.rules[number].kind != "action":
             return move
         step = next(islice(numbered_transitions(second, number, state), index, None), None)
