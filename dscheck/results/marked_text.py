@@ -1,19 +1,19 @@
 """Strings of a result that also carry what they say as attributes, so that no code has to read the sentence.
 
-Results publish these as plain strings, and JSON has only their text. For example, "mutex is violated in 4 steps" is a
-`CheckReason` whose `violated` is "mutex". Formatting such a string into another one drops its attributes, so extend a
-reason with `concatenate`. `report.serialization.migration` restores the attributes when it opens a saved report.
+For example, "mutex is violated in 4 steps" is a `CheckReason` whose `violated` is "mutex". Results publish these as
+plain strings, and `report.serialization.marks` saves their attributes as further JSON keys. Formatting such a string
+into another one drops its attributes, so extend a reason with `concatenate`.
 """
 
-from enum import Enum, auto
+from enum import StrEnum
 from typing import Self
 
 
-class Basis(Enum):
+class Basis(StrEnum):
     """What has established a pass that has no bound, constraint or timing assumption."""
 
-    EXHAUSTIVE_SEARCH = auto()
-    HISTORIES = auto()  # a proof by the SAT solver
+    EXHAUSTIVE_SEARCH = "exhaustive search"
+    HISTORIES = "histories"  # a proof by the SAT solver
 
 
 class CheckReason(str):

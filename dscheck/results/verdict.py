@@ -175,8 +175,6 @@ class Trial:
 
 
 EXHAUSTIVE = CheckReason("the search was exhaustive", basis=Basis.EXHAUSTIVE_SEARCH)
-REFUTED_FROM_HISTORIES = "a SAT solver found a counterexample"  # Begins a note.
-PROVED_FROM_HISTORIES = "proved from histories"  # Begins the reason of a pass that a SAT solver has proved.
 
 
 @record

@@ -1,16 +1,16 @@
-"""Recovers what a saved report lacks from its sentences.
+"""The migration of the reports that versions up to 0.16 have saved, which have no `revision`.
 
-Older versions wrote fewer keys, and no version saves the attributes of `results.marked_text`. These affect only how
-the report is printed. When a message is reworded, keep its old form here and add the new one.
+They lack some keys, so those are recovered from their sentences. This affects only how a report is printed. The wording
+here is that of those versions, and must not follow later changes of the messages.
 """
 
 import re
-from collections.abc import Iterable, Mapping
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterable
+from dataclasses import fields, is_dataclass, replace
+from typing import Any, TypeVar
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.results.counterexample import Counterexample
+from dscheck.results.counterexample import Reason
 from dscheck.results.marked_text import (
     Basis,
     Bindings,
@@ -21,34 +21,63 @@ from dscheck.results.marked_text import (
     SolverRefutation,
     UnfairStatus,
 )
-from dscheck.results.verdict import EXHAUSTIVE, PROVED_FROM_HISTORIES, REFUTED_FROM_HISTORIES, Caution
+from dscheck.results.verdict import CheckResult, PropertyResult
+from dscheck.traces.finding import TraceFinding, Witness
 
-if TYPE_CHECKING:
-    from dscheck.traces.finding import Witness
-
+_Part = TypeVar("_Part")
 _OPERATION = lazy_pattern(r"\S+ (?:(.+) \(invoked at line \d+\)|(.+ \(never returned\)))", re.DOTALL)
 _TIMELINE_ROW = lazy_pattern(r"^ +(\+[^·\n]+) · (.+)", re.MULTILINE)
 _DATED_TRUTH = lazy_pattern(r"(?:true|false) \w")
 
 
-def marked_texts_of_check(values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the `reason`, `notes` and `advice` of a saved check with their attributes, given its fields by name."""
-    advice = values["advice"]
-    notes = (SolverRefutation(note) if note.startswith(REFUTED_FROM_HISTORIES) else note for note in values["notes"])
-    return {
-        "reason": _check_reason(values["reason"], (*values["counterexamples"], *values["closest"]), values["warnings"]),
-        "notes": tuple(notes),
-        "advice": CommandAdvice(advice) if advice.startswith("dscheck ") else advice,
+def migrated(part: _Part) -> _Part:
+    """Complete an older report, or a part of it, together with all the records that it contains."""
+    value: Any = part
+    if type(part) is tuple:
+        value = tuple(map(migrated, value))
+    elif is_dataclass(part):
+        value = replace(value, **{one.name: migrated(getattr(value, one.name)) for one in fields(value)})
+        value = replace(value, **_recovered_fields(value))
+    completed: _Part = value
+    return completed
+
+
+def _recovered_fields(part: object) -> dict[str, Any]:
+    match part:
+        case CheckResult():
+            return _of_check(part)
+        case PropertyResult():
+            return {"preempted": part.preempted or part.note.startswith("the search stopped at ")}
+        case Reason(text, value):
+            return {"text": Bindings(text) if text.startswith("for ") else text, "value": _marked_value(value)}
+        case TraceFinding():
+            lists = {"events": part.events, "core": part.core}
+            return {name: _with_offsets(_with_operations(one), part.reason) for name, one in lists.items()}
+    return {}
+
+
+def _of_check(check: CheckResult) -> dict[str, Any]:
+    refuted = "a SAT solver found a counterexample"
+    recovered: dict[str, Any] = {
+        "reason": _check_reason(check),
+        "notes": tuple(SolverRefutation(note) if note.startswith(refuted) else note for note in check.notes),
+        "advice": CommandAdvice(check.advice) if check.advice.startswith("dscheck ") else check.advice,
     }
+    if check.starts_from:  # Runs saved by versions up to 0.6 do not name their scenario.
+        for key in ("counterexamples", "witnesses"):
+            recovered[key] = tuple(replace(run, starts_from=check.starts_from) for run in getattr(check, key))
+    return recovered
 
 
-def _check_reason(text: str, runs: Iterable[Counterexample], warnings: Iterable[Caution]) -> CheckReason:
-    if text == EXHAUSTIVE:
-        return EXHAUSTIVE
-    if text.startswith(PROVED_FROM_HISTORIES):
+def _check_reason(check: CheckResult) -> CheckReason:
+    text = check.reason
+    if text == "the search was exhaustive":
+        return CheckReason(text, basis=Basis.EXHAUSTIVE_SEARCH)
+    if text.startswith("proved from histories"):
         return CheckReason(text, basis=Basis.HISTORIES)
+    runs = (*check.counterexamples, *check.closest)
     violated = next((run.property for run in runs if _begins_with_violation(text, run.property)), "")
-    lines = (warning.line for warning in warnings if warning.kind != "remark" and text.startswith(warning.text))
+    lines = (one.line for one in check.warnings if one.kind != "remark" and text.startswith(one.text))
     return CheckReason(text, violated, warning_line=next(lines, 0))
 
 
@@ -57,14 +86,7 @@ def _begins_with_violation(reason: str, name: str) -> bool:
     return re.match(rf"{re.escape(words)}\b", reason) is not None
 
 
-def marked_texts_of_reason(values: Mapping[str, Any]) -> dict[str, str]:
-    """Return the `text` and `value` of a saved `Reason` as instances of the classes that they had."""
-    text = values["text"]
-    return {"text": Bindings(text) if text.startswith("for ") else text, "value": marked_value(values["value"])}
-
-
-def marked_value(value: str) -> str:
-    """Return the value of a saved `Reason` as an instance of the class that it had."""
+def _marked_value(value: str) -> str:
     if value.startswith("never enabled here"):
         status, _, obstacle = value.partition("; ")
         return IdleStatus(status, obstacle)
@@ -73,15 +95,10 @@ def marked_value(value: str) -> str:
     return UnfairStatus(value) if "not fair" in value else value
 
 
-def was_preempted(note: str) -> bool:
-    """Return whether the note of a property says that the search stopped for another one."""
-    return note.startswith("the search stopped at ")
-
-
-def with_operations(witnesses: Iterable["Witness"]) -> tuple["Witness", ...]:
+def _with_operations(witnesses: Iterable[Witness]) -> tuple[Witness, ...]:
     """Fill in a missing `operation` from a text such as `3 write 2 (invoked at line 7)`."""
 
-    def completed(witness: "Witness") -> "Witness":
+    def completed(witness: Witness) -> Witness:
         if witness.operation or (match := _OPERATION.fullmatch(witness.text)) is None:
             return witness
         return replace(witness, operation=match[1] or match[2])
@@ -89,12 +106,12 @@ def with_operations(witnesses: Iterable["Witness"]) -> tuple["Witness", ...]:
     return tuple(map(completed, witnesses))
 
 
-def with_offsets(witnesses: Iterable["Witness"], reason: str) -> tuple["Witness", ...]:
+def _with_offsets(witnesses: Iterable[Witness], reason: str) -> tuple[Witness, ...]:
     """Fill in a missing `offset` and `position` from lines of the reason such as `+5 ms · n1 acquires L (a.log:3)`."""
     rows = _TIMELINE_ROW.findall(reason)
     timeline = {event: (offset, position) for position, (offset, event) in enumerate(rows, start=1)}
 
-    def completed(witness: "Witness") -> "Witness":
+    def completed(witness: Witness) -> Witness:
         if witness.offset or (row := timeline.get(f"{witness.text} ({witness.place})")) is None:
             return witness
         offset, position = row

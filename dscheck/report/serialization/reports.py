@@ -30,6 +30,7 @@ def report_from_json(text: str, name: str) -> "Report | TraceReport":
     Raises:
         SavedError: the text is not JSON, is not a dscheck report, has another format version, or is malformed.
     """
+    from dscheck.report.serialization.migration import migrated
     from dscheck.traces.verdict import TraceReport
 
     try:
@@ -54,4 +55,4 @@ def report_from_json(text: str, name: str) -> "Report | TraceReport":
         report: Report | TraceReport = from_json(data, Report if "files" in data else TraceReport)
     except MalformedReport as error:
         raise SavedError(f"{name}: {error}", "write it again with --format json") from None
-    return report
+    return report if "revision" in data else migrated(report)

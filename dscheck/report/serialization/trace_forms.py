@@ -5,8 +5,7 @@ from dataclasses import replace
 from typing import Annotated, Any, Literal, get_args
 
 from dscheck.base.record import record
-from dscheck.report.serialization.forms import FORMAT, Form, check_indices
-from dscheck.report.serialization.migration import with_offsets, with_operations
+from dscheck.report.serialization.forms import CURRENT_FORMAT, FORMAT, REVISION, Form, check_indices
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 
@@ -25,10 +24,6 @@ class Judged:
     finding: TraceFinding
 
 
-def _read_finding(values: Mapping[str, Any], _: object) -> dict[str, Any]:
-    return {key: with_offsets(with_operations(values[key]), values["reason"]) for key in ("events", "core")}
-
-
 def _write_trace(trace: TraceResult, _: object) -> dict[str, Any]:
     # A list differs from the default, so a trace whose assumptions are all routine keeps the key `assumed`.
     return {"verdict": trace.outcome, "assumed": list(trace.assumed) if trace.routine_notes else trace.assumed}
@@ -37,7 +32,7 @@ def _write_trace(trace: TraceResult, _: object) -> dict[str, Any]:
 def _write_traces(report: TraceReport, _: object) -> dict[str, Any]:
     outcomes = [trace.outcome for trace in report.traces]
     return {
-        "format": 1,
+        **CURRENT_FORMAT,
         "verdict": report.outcome,
         "checks": tuple(
             Judged(number, finding) for number, trace in enumerate(report.traces) for finding in trace.findings
@@ -58,11 +53,12 @@ def _read_traces(values: Mapping[str, Any], _: object) -> dict[str, Any]:
 
 FORMS: Mapping[type, Form] = {
     TraceReport: Form(
-        absent="errors interrupted apart skipped skipped_parts",
+        absent="revision errors interrupted apart skipped skipped_parts",
         hidden="text",
         keys={"version": "dscheck"},
         kinds={
             **FORMAT,
+            **REVISION,
             "verdict": Annotated[_VERDICT, "The worst verdict of all traces. An unreadable file counts as unknown."],
             "checks": tuple[Judged, ...],
             "counts": Annotated[Mapping[str, int], "The numbers of `traces`, of `events`, and of traces per verdict."],
@@ -82,7 +78,6 @@ FORMS: Mapping[type, Form] = {
         absent="diagram evidence timelines unconditional cause place remedy assumptions warnings statement why doubts",
         hidden="excerpt _working",
         keys={"check": "name"},
-        read=_read_finding,
     ),
     Omission: Form(absent="cause place name"),
     Witness: Form(inlined="place", absent="quote operation offset position", hidden="node"),

@@ -17,7 +17,7 @@ from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.search.exploration import Exploration, Notice
 from dscheck.model_checking.search.queries import DEADLOCK, queries_of
 from dscheck.results.marked_text import Basis, CheckReason, SolverRefutation
-from dscheck.results.verdict import PROVED_FROM_HISTORIES, REFUTED_FROM_HISTORIES, Outcome
+from dscheck.results.verdict import Outcome
 
 
 def open_names(system: System) -> set[str]:
@@ -58,7 +58,9 @@ def with_counterexamples(search: Exploration, refuted: Refuted) -> Exploration:
     """Add the counterexamples of the solver to an unfinished search."""
     runs = replace(search, violations=refuted.violations, witnesses={}, depths={})
     names = ", ".join(refuted.violations)
-    return with_notes(merge(runs, search), SolverRefutation(f"{REFUTED_FROM_HISTORIES} to {names}, from histories"))
+    return with_notes(
+        merge(runs, search), SolverRefutation(f"a SAT solver found a counterexample to {names}, from histories")
+    )
 
 
 def with_proof(system: System, search: Exploration, proved: Proved) -> Exploration:
@@ -68,7 +70,7 @@ def with_proof(system: System, search: Exploration, proved: Proved) -> Explorati
         search,
         outcomes={**search.outcomes, **settled_by(system, proved), **decided},
         witnesses={**proved.witnesses, **search.witnesses},
-        proof=CheckReason(f"{PROVED_FROM_HISTORIES} of at most {counted(proved.steps, 'step')}", basis=Basis.HISTORIES),
+        proof=CheckReason(f"proved from histories of at most {counted(proved.steps, 'step')}", basis=Basis.HISTORIES),
     )
     if Outcome.UNKNOWN in result.outcomes.values() or search.violations or search.end is SearchEnd.INTERRUPTED:
         return with_notes(result, Notice(f"{result.proof}; the search stopped before it decided the rest"))
