@@ -244,7 +244,7 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
     You have                                 Use
     events such as lock_acquired or send     no option
     a question of your own                   --rules, with a `rule`
-    prose about locks, leaders or messages   --word, which the report drafts
+    sentences in your program's own words    --word, which the report drafts
     fields such as role=leader or hold=true  no option
     fields with other names                  --field and --word, or --mapping
     calls and their results                  no option
