@@ -61,12 +61,16 @@ def error_page() -> str:
 def doubt_page() -> str:
     """Return the doubts about logs, each with the statement that settles it."""
     introduction = (
-        "Each of these [doubts](log-verdicts.md#doubts) makes a log or a run unknown, until you state the fact in\n"
-        "the second column. The report shows the statement with the keys of your log. `--assume` takes every name."
+        "A [doubt](../start/tutorial.md#what-a-pass-means) makes a log or a run unknown, until you state the fact in\n"
+        "the second column. For these doubts, an option states it:"
     )
-    rows = ["| Name | The acceptance stands if | Statement |", "|---|---|---|"]
-    rows += (f"| `{name.text}` | {name.fact} | `{name.statement}` |" for name in DoubtName)
-    return "\n\n".join(["# Doubts about logs", NOTICE, introduction, "\n".join(rows)]) + "\n"
+    stated = ["| Name | The acceptance stands if | Option |", "|---|---|---|"]
+    stated += (f"| `{name.text}` | {name.fact} | `{name.option}` |" for name in DoubtName if name.option)
+    assumed = ["| Name | The acceptance stands if |", "|---|---|"]
+    assumed += (f"| `{name.text}` | {name.fact} |" for name in DoubtName if not name.option)
+    others = "For the others, pass `--assume NAME`, which also takes the names above:"
+    sections = ["# Doubts about logs", NOTICE, introduction, "\n".join(stated), others, "\n".join(assumed)]
+    return "\n\n".join(sections) + "\n"
 
 
 def signature(function) -> str:
@@ -156,7 +160,8 @@ def catalogue() -> str:
         for spec, *checks in map(str.split, topic["specs"]):
             names = ", ".join(f"`{check}`" for check in checks)
             rows.append(f"| [`{Path(spec).name}`](../../specs/{spec}.dsc) | {title_of(spec)} | {names} |")
-        sections += [f"## {heading}", "\n".join(rows), topic.get("text", "")]
+        table = "\n".join(rows) if topic.get("table", True) else ""
+        sections += [f"## {heading}", table, topic.get("text", "")]
     return "\n\n".join(filter(None, sections)) + "\n"
 
 
