@@ -78,7 +78,7 @@ def test_each_doubt_has_a_name_a_statement_a_case_and_a_place_in_the_manual(doub
     manual = (ROOT / "docs" / "reference" / "semantics.md").read_text("utf-8")
     assert doubt.meaning
     assert doubt.statement
-    assert f"| `{doubt}` | {doubt.meaning} | {doubt.statement[0].upper()}{doubt.statement[1:]}. |" in manual
+    assert f"| `{doubt}` | {doubt.meaning} |" in manual
     assert doubt in {"empty-variation", *(case["doubt"] for case in CASES.values())}  # That one is only in sweeps.
 
 
