@@ -15,10 +15,11 @@ from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.checks import mutual_exclusion, replicated_log, single_leader
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import INPUT, require_evidence
-from dscheck.traces.checks.replica_faults import examines_end
+from dscheck.traces.checks.replica_faults import examines_end, faults_of, idle_replicas, logged_index
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, INDEX, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.stated_meanings import APPLY, DECIDE
 from dscheck.traces.finding import (
     TraceFinding,
     TraceOutcome,
@@ -155,14 +156,21 @@ class DeclaredCase:
         return declared_slips.with_hint(finding, self.trace)
 
     def with_silent_replicas(self, acceptance: TraceFinding) -> TraceFinding:
-        """Compare the ends of the replicas again, with the nodes that have no event at all."""
+        """Look for idle replicas again, among the nodes that have lines but no event for the checks."""
         trace = self.trace
+        if not examines_end(trace, self._options):
+            return acceptance
+        row = APPLY if acceptance.check == APPLY.check else DECIDE
+        events = packed(trace.events)
+        faults = faults_of(trace, self._options)
+        is_entry = events.with_other_fields([ENTRY]) | events.map_rows(lambda one: one.action == row.action, bool)
+        replicas = set(events.column_at("node", np.flatnonzero(is_entry)))
+        replicas.update(node for node, own in faults.items() if any(logged_index(one) is not None for one in own))
+        with_all_nodes = replace(trace, header=replace(trace.header, nodes=self._run.translated.header.nodes))
+        verb = "applied" if row is APPLY else "decided"
         with self._limits.enforced():
-            if not examines_end(trace, self._options):
-                return acceptance
-            with_all_nodes = replace(trace, header=replace(trace.header, nodes=self._run.translated.header.nodes))
-            of_all_nodes = replicated_log.check(with_all_nodes, self._options, self.output.names())
-        return acceptance if of_all_nodes.outcome is TraceOutcome.ACCEPTED else of_all_nodes
+            idle = idle_replicas(with_all_nodes, replicas, faults, verb, self.output.names())
+        return settle_doubt(acceptance, GuessTopic.NODE, FindingKind.REPLICA_BEHIND, idle) if idle else acceptance
 
     def unless_steps_are_declared(self, acceptance: TraceFinding) -> TraceFinding:
         """Doubt an acceptance that needs steps which are declared, but were not printed."""

@@ -198,7 +198,7 @@ OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
     # A slip in a declaration may be the cause. The outcome stays.
     Review("hints", EVERY_CHECK, NOT_ACCEPTED, lambda found, case: case.with_hint(found)),
     # A replica without any event may have fallen behind.
-    Review("silent replicas", REPLICAS, ACCEPTED, lambda found, case: case.with_silent_replicas(found)),
+    Review("silent replicas", WITH_ENTRIES, ACCEPTED, lambda found, case: case.with_silent_replicas(found)),
     # The spec needs a step without an event, although a declaration would have read its line.
     Review("unprinted steps", (CONFORMANCE,), ACCEPTED, lambda found, case: case.unless_steps_are_declared(found)),
     # The spec needs a crash of a node that still prints.

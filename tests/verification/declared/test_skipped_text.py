@@ -21,6 +21,7 @@ FIELDS = {
     "leader": "role=leader",
     "follower": "role=follower",
     "apply": "entry={e} index={i}",
+    "decide": "action=@decide entry={e} index={i}",
 }
 OTHER = "node b [t1] takes it; node b [t1] frees it"
 NAMED = "a acquired the lock x; b acquired the lock y; a released the lock x; b released the lock y"
@@ -155,8 +156,19 @@ def test_lines_beyond_the_sample_are_read_again(second, code):
         assert verified(declarations(PRINTER).values()).exit_code() == code
 
 
+@pytest.mark.parametrize("meaning", ["apply", "decide"])
 @pytest.mark.parametrize(("last", "code"), [("n3 is idle", 3), ("client3 is idle", 0), ("n3 applied 1: x", 0)])
-def test_a_silent_replica_is_a_doubt_by_both_routes(last, code):
+def test_a_silent_replica_is_a_doubt_by_both_routes(meaning, last, code):
     write_log(f"n1 is idle; n2 is idle; {AGREED}; {last}")
-    assert dscheck.verify("app.log", words=APPLIES, finished=True).exit_code() == code
-    assert verified(declarations(APPLIES).values(), finished=True).exit_code() == code
+    words = dict.fromkeys(APPLIES, meaning)
+    assert dscheck.verify("app.log", words=words, finished=True).exit_code() == code
+    assert verified(declarations(words).values(), finished=True).exit_code() == code
+
+
+@pytest.mark.parametrize(("node", "code"), [("n3", 3), ("n1", 0)])
+def test_a_silent_replica_is_found_in_records(node, code):
+    rows = (("n1", "applied 1: x"), ("n2", "applied 1: x"), (node, "idle"))
+    Path("app.log").write_text("".join(f'{{"node": "{name}", "msg": "{text}"}}\n' for name, text in rows), "utf-8")
+    words = {"applied {index}: {entry...}$": "apply"}
+    assert dscheck.verify("app.log", words=words, finished=True).exit_code() == code
+    assert verified(declarations(words).values(), finished=True).exit_code() == code

@@ -2,7 +2,8 @@
 
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from string import digits
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -11,7 +12,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.vocabulary import Meaning, is_key_of_command, rank_of_key
 from dscheck.traces.logs.plain.times import are_interleaved
 from dscheck.traces.logs.sentences.clock_lines import join_clock_lines
-from dscheck.traces.logs.sentences.lines import Sample
+from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of
 from dscheck.traces.logs.sentences.matched_logs import MatchedLog
 from dscheck.traces.logs.sentences.matching import EVENT, NAMES, REPORT, Line, is_recognized, node_keys
 from dscheck.traces.logs.sentences.peer_lists import receivers
@@ -246,21 +247,22 @@ def _nodes_by_peer(uses: set[tuple[str, Any]], nodes: Sequence[str]) -> dict[str
     return {} if is_shifted else guessed
 
 
-def add_bystanders(logs: Sequence[MatchedLog], words: Sequence[Word], sample: Sample) -> None:
-    """Add a `local` event for each file without a record, and for each rival of the only node that holds or leads.
+def add_bystanders(logs: Sequence[MatchedLog], words: Sequence[Word], sample: Sample, *, is_finished: bool) -> None:
+    """Add a `local` event for each file without a record, and for the nodes whose silence matters to a check.
 
-    The checks then know that those nodes were logged, and could have shown a conflict.
+    Those are the rivals of the only node that holds or leads and, if the run `is_finished`, the replicas without an
+    entry. The checks then know that those nodes were logged, and could have shown a conflict.
     """
     files = tuple(log.file for log in logs)
-    holders = holders_in(logs, Meaning.ACQUIRE) | holders_in(logs, Meaning.LEADER)
-    seen = set(nodes_in(logs) if len(holders) == 1 else ())
-    contexts = texts_before_nodes(words)
     by_name = {log.file: log for log in logs}
-    for file, sentence, _, _ in sample.sentences if len(holders) == 1 else ():
-        log = by_name[file]
-        node = node_named_in(sentence.texts[0], contexts, holders) if contexts else sentence.fields.get(CONTAINER)
-        if node and node not in seen and not log.has_line(sentence.line):
+    named = list(_rivals(logs, words, sample))
+    if is_finished and any(word.meaning in WITH_ENTRIES for word in words):
+        named += _silent_replicas(words, sample, nodes_in(logs))
+    seen = set(nodes_in(logs) if named else ())
+    for (file, sentence, _, _), node in named:
+        if node not in seen:
             seen.add(node)
+            log = by_name[file]
             log.lines.append(Line(sentence.line, None, {EVENT: NAMES[Meaning.LOCAL], "node": node}))
             log.lines.sort(key=lambda line: line.number)
             log.bystanders += 1
@@ -268,6 +270,39 @@ def add_bystanders(logs: Sequence[MatchedLog], words: Sequence[Word], sample: Sa
         if not log.lines:
             log.lines.append(Line(1, None, {EVENT: NAMES[Meaning.LOCAL], "node": node_of_file(log.file, files)}))
             log.bystanders += 1
+
+
+def _rivals(logs: Sequence[MatchedLog], words: Sequence[Word], sample: Sample) -> Iterator[tuple[Sampled, str]]:
+    """If only one node holds or leads, yield the first line without a record that names each other node."""
+    holders = holders_in(logs, Meaning.ACQUIRE) | holders_in(logs, Meaning.LEADER)
+    if len(holders) != 1:
+        return
+    contexts = texts_before_nodes(words)
+    by_name = {log.file: log for log in logs}
+    known = set(nodes_in(logs))
+    for member in sample.sentences:
+        sentence = member.sentence
+        node = node_named_in(sentence.texts[0], contexts, holders) if contexts else sentence.fields.get(CONTAINER)
+        if node and node not in known and not by_name[member.file].has_line(sentence.line):
+            known.add(node)
+            yield member, node
+
+
+def _silent_replicas(words: Sequence[Word], sample: Sample, nodes: Collection[str]) -> Iterator[tuple[Sampled, str]]:
+    """Yield a line such as `n3 is idle` with its name, if `n1` and `n2` are among the `nodes` with events."""
+    # The line of a crash may name a process, which is not how the replicas name themselves.
+    contexts = texts_before_nodes([word for word in words if word.meaning is not Meaning.CRASH])
+    stems = {node.rstrip(digits) for node in nodes if node[-1:].isdigit()}
+    for member in sample.sentences:
+        fields = member.sentence.fields
+        if any(word.captures("node") for word in words):
+            first = message_of(member).partition(" ")[0].strip("[]:")
+            name = node_named_in(member.sentence.texts[0], contexts, nodes) if contexts else first
+        else:
+            name = next((str(fields[key]) for key in node_keys(tuple(fields))), None)
+        is_bare_number = not contexts and name is not None and name.isdigit()
+        if name and name[-1].isdigit() and name.rstrip(digits) in stems and not is_bare_number:
+            yield member, name
 
 
 def take_turns(log: MatchedLog, sample: Sample) -> bool:

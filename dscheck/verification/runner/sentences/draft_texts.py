@@ -12,11 +12,10 @@ from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.meaning.word_classes import has_topic
 from dscheck.traces.logs.sentences.drafting import Draft
 from dscheck.traces.logs.sentences.kinds import Kind
-from dscheck.traces.logs.sentences.lines import Sample
+from dscheck.traces.logs.sentences.lines import Sample, message_of
 from dscheck.traces.logs.templates.template_mining import merged
 from dscheck.traces.options import VerifyOptions
 from dscheck.verification.binding.plain.suggestions import Suggestion, command_for
-from dscheck.verification.settling.templates.shadows import message_of
 
 _MAX_UNREAD = 3  # kinds that are shown beside a guess
 _MAX_LISTED = 8  # templates of a skeleton

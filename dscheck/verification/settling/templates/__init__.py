@@ -6,7 +6,7 @@
 | `skipped_values` | The readings in which a skipped value is a thread, a name, a term or a mode. |
 | `unread_lines` | The readings in which an unmatched line is an event, or a matched one is none. |
 | `other_wordings` | The reading in which a line that differs from a template in one word has its meaning too. |
-| `replica_guesses` | The readings in which a replica has restarted, or has no entry at all. |
+| `replica_guesses` | The readings in which a replica has restarted, or a line of it is damaged. |
 | `shadows` | Finds the template that has taken the lines of a later one. |
 | `captured_preambles` | Notices that `{node}` has captured a timestamp or a level. |
 | `declarations` | Applies all that to a rule file. `declared_words` translates its declarations. |

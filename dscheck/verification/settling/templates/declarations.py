@@ -123,8 +123,7 @@ class _DeclaredReading:
         return TemplateReading(
             self.words,
             self.sample,
-            # A review has looked for silent replicas in all lines, and not only in the sample.
-            replace(self._run.context.options, fields=self._stated_fields, finished=False),
+            replace(self._run.context.options, fields=self._stated_fields),
             nodes,
             "",  # A review of the check doubts a node that only its file names.
             {word.text: count for word, count in zip(self.words, counts, strict=True)},

@@ -6,10 +6,9 @@ n2 applied 1
 """
 
 import re
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from itertools import product
-from string import digits
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.language.rules.template_patterns import DISCARD, SKIP
@@ -24,14 +23,12 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative, Guess, GuessTopic
 from dscheck.traces.logs.meaning.snapshot_labels import INDEX_LABEL, rank_of_label
 from dscheck.traces.logs.meaning.vocabulary import Meaning
-from dscheck.traces.logs.sentences.lines import Sample, Sampled
+from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of
 from dscheck.traces.logs.sentences.matching import node_keys
-from dscheck.traces.logs.sentences.names import node_named_in, texts_before_nodes
 from dscheck.traces.logs.sentences.words import BadWord, Word, word_of
 from dscheck.traces.logs.syntax.service_logs.log_lines import LOGGER
 from dscheck.verification.binding.plain.alternatives import IF_ONE_NODE, Alternatives
 from dscheck.verification.binding.plain.suggestions import Suggestion
-from dscheck.verification.settling.templates.shadows import message_of
 from dscheck.verification.settling.templates.unread_lines import as_event
 
 OF_REPLICAS = (APPLY.check, DECIDE.check)
@@ -229,26 +226,6 @@ class ReplicaGuesses:
         except BadWord:
             fits = False
         return alternative if fits else alternative._replace(statement=None)
-
-
-def silent_replicas(words: Sequence[Word], sample: Sample, nodes: Collection[str]) -> Alternatives:
-    """Yield a line such as `n3 is idle`, if `n1` and `n2` are among the `nodes` with events, but `n3` is not."""
-    # The line of a crash may name a process, which is not how the replicas name themselves.
-    contexts = texts_before_nodes([word for word in words if word.meaning is not Meaning.CRASH])
-    stems = {node.rstrip(digits) for node in nodes if node[-1:].isdigit()}
-    for member in sample.sentences:
-        fields = member.sentence.fields
-        if any(word.captures("node") for word in words):
-            first = message_of(member).partition(" ")[0].strip("[]:")
-            name = node_named_in(member.sentence.texts[0], contexts, nodes) if contexts else first
-        else:
-            name = next((str(fields[key]) for key in node_keys(tuple(fields))), None)
-        is_bare_number = not contexts and name is not None and name.isdigit()
-        if name and name not in nodes and name[-1].isdigit() and name.rstrip(digits) in stems and not is_bare_number:
-            place = Place(member.file, member.sentence.line)
-            problem = f"The run has finished, but {name} has no entry, although it has printed {place}."
-            remedy = "For a live replica, that is the bug. Otherwise add a template for its crash, or omit its lines."
-            yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy, place))
 
 
 def _index_of_snapshot(text: str) -> re.Match[str] | None:

@@ -5,15 +5,12 @@
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 from typing import Any, NamedTuple
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.event import Place
-from dscheck.traces.logs.meaning.entries import entry_of_text
 from dscheck.traces.logs.sentences.lines import Sampled
 from dscheck.traces.logs.sentences.words import Word
-from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.verification.binding.plain.suggestions import Suggestion
 
@@ -41,15 +38,6 @@ def matches(word: Word, member: Sampled) -> bool:
 def is_of_user(word: Word) -> bool:
     """Return false for the word that is added for the kills of a run."""
     return not word.text.startswith(f"[{RUNNER}] ")
-
-
-def message_of(member: Sampled) -> str:
-    """Return a sentence without its time and its level."""
-    text = member.sentence.texts[0]
-    with suppress(DamagedLine):
-        if member.sentence.is_prose and (entry := entry_of_text(text)).heading[1]:
-            return entry.message() or text
-    return text.strip()
 
 
 def strings_in(fields: Mapping[str, Any]) -> Iterator[str]:

@@ -29,7 +29,7 @@ from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
 from dscheck.traces.logs.sentences.drafting import Drafter
 from dscheck.traces.logs.sentences.kinds import Kind
-from dscheck.traces.logs.sentences.lines import Sample, Sampled
+from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of
 from dscheck.traces.logs.sentences.matching import node_keys
 from dscheck.traces.logs.sentences.names import node_named_in, texts_before_nodes
 from dscheck.traces.logs.sentences.words import ENDINGS, Word
@@ -37,7 +37,6 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.verification.binding.plain import unread_names
 from dscheck.verification.binding.plain.alternatives import Alternatives, remedy_of
 from dscheck.verification.binding.plain.suggestions import Suggestion
-from dscheck.verification.settling.templates.shadows import message_of
 
 _MEANINGS = {LOCKS: (Meaning.ACQUIRE, Meaning.RELEASE), LEADERS: (Meaning.LEADER, Meaning.FOLLOWER)}
 _MAX_KINDS = 20

@@ -29,7 +29,7 @@ from dscheck.traces.guesses import Alternative, Guess, GuessTopic, Settled, sett
 from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS
 from dscheck.traces.logs.sentences.drafting import TOPICS, Draft, DraftedWord, Drafter, with_skipped_value
-from dscheck.traces.logs.sentences.lines import Sample, Sampled, with_few_names
+from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of, with_few_names
 from dscheck.traces.logs.sentences.slots import ordering_slots
 from dscheck.traces.logs.sentences.words import ENDINGS, Word, word_of
 from dscheck.traces.logs.templates.template_mining import with_named_holes
@@ -41,8 +41,8 @@ from dscheck.verification.binding.plain.single_tokens import single_token
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.settling.templates.captured_preambles import captured_preamble, holds_at_any_nodes
 from dscheck.verification.settling.templates.other_wordings import other_wordings, unread_replicas
-from dscheck.verification.settling.templates.replica_guesses import OF_REPLICAS, ReplicaGuesses, silent_replicas
-from dscheck.verification.settling.templates.shadows import is_of_user, matches, message_of, shadow_over
+from dscheck.verification.settling.templates.replica_guesses import OF_REPLICAS, ReplicaGuesses
+from dscheck.verification.settling.templates.shadows import is_of_user, matches, shadow_over
 from dscheck.verification.settling.templates.skipped_values import SkippedValues
 from dscheck.verification.settling.templates.unread_lines import UnreadLines, as_event
 
@@ -175,12 +175,8 @@ class Weighing:
         sample = reading.sample
         guesses = ReplicaGuesses(reading.words, sample, self._word_for, file_node, has_stated_runs=has_stated_runs)
         unread = partial(unread_replicas, reading.words, sample, self._word_for, nodes)
-        accepted = [TraceOutcome.ACCEPTED]
-        of_others = [Guess(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, lambda _: unread(), accepted)]
-        if options.finished and options.spec is None:
-            silent = partial(silent_replicas, reading.words, sample, nodes)
-            of_others.append(Guess(GuessTopic.NODE, FindingKind.REPLICA_BEHIND, lambda _: silent(), accepted))
-        return [*guesses.all(), *of_others]
+        of_others = Guess(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, lambda _: unread(), [TraceOutcome.ACCEPTED])
+        return [*guesses.all(), of_others]
 
     @cached_property
     def _captured_preamble(self) -> Doubt | None:
