@@ -17,6 +17,7 @@ from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import INPUT, require_evidence
 from dscheck.traces.checks.replica_faults import examines_end, faults_of, idle_replicas, logged_index
 from dscheck.traces.events.arrays import np
+from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import ENTRY, INDEX, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.stated_meanings import APPLY, DECIDE
@@ -90,8 +91,9 @@ class DeclaredCase:
         self._options = options
         self._limits = limits
 
-    def with_killed_holders(self, finding: TraceFinding, _case: Case | None = None) -> TraceFinding:
+    def with_killed_holders(self, finding: TraceFinding, case: Case) -> TraceFinding:
         """Allow for killed and paused nodes."""
+        finding = self._with_own_first_lines(finding, case)
         run = self._run
         check = self._check_of(finding)
 
@@ -108,6 +110,19 @@ class DeclaredCase:
             if finding.outcome is TraceOutcome.ACCEPTED:
                 trace = with_clock_options(trace, self._options)
             return reviewed_exclusion(finding, ExclusionRun(run.translated, trace, self.output, check, check_instead))
+
+    def _with_own_first_lines(self, finding: TraceFinding, case: Case) -> TraceFinding:
+        """Count the hold before a lone release from a line of its node, and not from the start of a shared file."""
+        if all(doubt.kind != FindingKind.RELEASED_BUT_NOT_HELD for doubt in finding.doubts):
+            return finding
+        size = NANOSECONDS[self.trace.header.unit]
+        logs = dict(case.trace.node_logs)
+        for node, log in logs.items():
+            first = next(iter(self.output.lines_of(node)), None)
+            if first and first.time is not None:
+                logs[node] = replace(log, first_line=first.place, start=first.time * size)
+        repeated = case.repeat(replace(case.trace, node_logs=logs))
+        return repeated if repeated.outcome is TraceOutcome.ACCEPTED else finding
 
     def _accepted_by_counting(self, finding: TraceFinding, trace: Trace) -> TraceFinding | None:
         """If a check lacks the order of events but accepts with counted messages, return that, with its evidence."""

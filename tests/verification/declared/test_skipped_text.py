@@ -25,6 +25,7 @@ FIELDS = {
 }
 OTHER = "node b [t1] takes it; node b [t1] frees it"
 NAMED = "a acquired the lock x; b acquired the lock y; a released the lock x; b released the lock y"
+TURN = "a acquired the lock; a released the lock"
 AGREED = "n1 applied 1: x; n2 applied 1: x"
 # The lines, the words, and the verdicts before and after the proposed statement. The last is None if there is none.
 CASES = {
@@ -76,6 +77,7 @@ CASES = {
     "another wording": (f"{AGREED}; n3 executed 1: y", APPLIES, 3, 1),
     "another wording that agrees": (f"{AGREED}; n3 executed 1: x", APPLIES, 0, None),
     "a captured level": ("INFO a takes it; INFO a frees it; WARN b takes it; WARN b frees it", LOOSE, 3, None),
+    "a first line that releases": (f"{TURN}; b released the lock; {TURN.replace('a ', 'c ')}", PRINTER, 0, None),
     "one holder": ("a acquired the lock; b grabs; a released the lock; c is idle", PRINTER, 3, None),
 }
 
@@ -120,6 +122,28 @@ def test_words_order_their_holders_by_counting_messages(order, code):
     Path("app.log").write_text("".join(f"2026-01-05 10:00:00.250 node {step}\n" for step in steps), "utf-8")
     words = {**LOCK, "{node} tells {to}": "send", "{node} hears {from}": "recv"}
     assert dscheck.verify("app.log", words=words, skew="1s").exit_code() == code
+
+
+def test_a_lone_release_counts_from_the_previous_line_of_its_node():
+    write_log(f"b is idle; {CASES['a first line that releases'][0]}")
+    assert verified(declarations(PRINTER).values()).exit_code() == 3
+
+
+def verified_with_rare_line(line):
+    turns = "; ".join(f"{node} acquired lock jobs; {node} released lock jobs" for node in ("owl", "red-fox"))
+    write_log(f"{turns}; owl acquired lock jobs; red-fox {line}; owl released lock jobs")
+    words = {"{node} acquired lock {lock}": "acquire", "{node} released lock {lock}": "release"}
+    return dscheck.verify("app.log", words=words).traces[0]
+
+
+@pytest.mark.parametrize("verb", ["Acquired", "obtained"])
+def test_the_template_for_a_rare_wording_has_the_captures_of_the_stated_one(verb):
+    assert run(shlex.split(verified_with_rare_line(f"{verb} lock jobs").command)[1:]) == 1
+
+
+@pytest.mark.parametrize(("line", "outcome"), [("Acquired lock users", "accepted"), ("obtained lock again", "unknown")])
+def test_a_rare_wording_is_harmless_only_if_it_surely_names_another_lock(line, outcome):
+    assert verified_with_rare_line(line).outcome == outcome
 
 
 def test_a_field_states_that_a_skipped_value_means_nothing():

@@ -16,14 +16,16 @@ from string import digits
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.language.rules.template_patterns import DISCARD
-from dscheck.traces.account import Doubt
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import Place
 from dscheck.traces.events.stated_meanings import CHECKED_MEANINGS
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative
 from dscheck.traces.logs.meaning.vocabulary import Meaning, word_set
-from dscheck.traces.logs.sentences.lines import Sample, Sampled
+from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of
 from dscheck.traces.logs.sentences.matching import node_keys
 from dscheck.traces.logs.sentences.stated_captures import WITH_ENTRIES
 from dscheck.traces.logs.sentences.words import BadWord, Word, word_of
@@ -31,8 +33,8 @@ from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.verification.binding.plain.alternatives import Alternatives
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.settling.templates.shadows import matches
-from dscheck.verification.settling.templates.unread_lines import as_event
 
+_IF_HARMLESS = "If it does not, give it the meaning `ignore`."
 _ROLES = word_set("leader follower candidate learner primary backup secondary master slave replica node server")
 _NOT_DONE = lazy_pattern(
     r"(?i)\b(?:not?|never|cannot|[a-z]+n't|already|will|would|to|blocked"
@@ -93,6 +95,49 @@ def other_wordings(
         # The tolerated repeat of one index must not hide another entry at a later one.
         deciding = {text: Meaning.DECIDE.value if name == Meaning.APPLY else name for text, name in all_words.items()}
         yield alternative._replace(reading=Suggestion("only the values count", words=deciding))
+
+
+def as_event(member: Sampled, meaning: Meaning, words: dict[str, str]) -> Alternative[Suggestion]:
+    """Return the alternative in which an unmatched line has a meaning. `words` are all templates of that reading."""
+    place = Place(member.file, member.sentence.line)
+    problem = f"No template matches {place}, which may mean `{meaning}`: {shortened(message_of(member), 100)}."
+    other = Suggestion("that is what it means", words=words)
+    return Alternative(Doubt(Cause.AMBIGUOUS, problem, _IF_HARMLESS, place), other, other)
+
+
+def respelt(own: Word, member: Sampled) -> str | None:
+    """Return a template with the capitals of a line, if only these keep it from matching."""
+    line, pattern = member.sentence.texts[0], own.template.exact
+    if (match := re.search(pattern.pattern, line, pattern.flags | re.IGNORECASE)) is None:
+        return None
+    spelt = {one.lower(): one for one in re.findall(r"\w+", match[0])}
+    return re.sub(r"(?<![{\w])\w+", lambda one: spelt.get(one[0].lower(), one[0]), own.text)
+
+
+def reworded(words: Sequence[Word], meaning: Meaning, member: Sampled, sample: Sample) -> str | None:
+    """Return a template for a line that differs from a word with some meaning in its capitals or in one word."""
+    for word in (word for word in words if word.meaning is meaning):
+        if text := respelt(word, member):
+            return text
+        for text in _with_one_other_word(word, member):
+            # In `n1 obtained lock successfully`, the last word is no lock.
+            if _scopes([word_of(text, meaning)], [member]) <= _scopes(words, sample.sentences):
+                return text
+    return None
+
+
+def _with_one_other_word(word: Word, member: Sampled) -> Iterator[str]:
+    if _is_near(word, member):
+        for before, replaced, after in _places_in(word.text):
+            others = (_LITERAL if replaced else _BETWEEN_SPACES).findall(member.sentence.texts[0])
+            texts = (f"{before}{other}{after}" for other in islice(others, _MAX_TRIED))
+            yield from (text for text in texts if _matching(text, word, [member]))
+
+
+def _scopes(words: Sequence[Word], lines: Sequence[Sampled]) -> set[str]:
+    """Return the locks and the groups that some words capture in some lines."""
+    found = (word.template.exact.search(line.sentence.texts[0]) for word in words for line in lines)
+    return {match[name] for match in filter(None, found) for name in ("lock", "group") if name in match.re.groupindex}
 
 
 def unread_replicas(

@@ -29,7 +29,7 @@ from dscheck.traces.logs.sentences.words import BadWord, Word, word_of
 from dscheck.traces.logs.syntax.service_logs.log_lines import LOGGER
 from dscheck.verification.binding.plain.alternatives import IF_ONE_NODE, Alternatives
 from dscheck.verification.binding.plain.suggestions import Suggestion
-from dscheck.verification.settling.templates.unread_lines import as_event
+from dscheck.verification.settling.templates.other_wordings import as_event
 
 OF_REPLICAS = (APPLY.check, DECIDE.check)
 _NEW_STATE = lazy_pattern(

@@ -37,13 +37,13 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.verification.binding.plain import unread_names
 from dscheck.verification.binding.plain.alternatives import Alternatives, remedy_of
 from dscheck.verification.binding.plain.suggestions import Suggestion
+from dscheck.verification.settling.templates.other_wordings import as_event, respelt, reworded
 
 _MEANINGS = {LOCKS: (Meaning.ACQUIRE, Meaning.RELEASE), LEADERS: (Meaning.LEADER, Meaning.FOLLOWER)}
 _MAX_KINDS = 20
 _OF_OTHERS = frozenset(
     {word.OBSERVE, word.HEDGE, word.SEND, word.RECEIVE, word.MEMBER, word.POOL, word.GIVE, word.EXIT}
 )
-_IF_HARMLESS = "If it does not, give it the meaning `ignore`."
 _DENIAL_BEFORE = lazy_pattern(
     r"(?i)\b(?:not|never|cannot|[a-z]+n't|no longer|(?:unable|failed|fails|refused|waiting|trying) to)"
     r"(?: (?:be|been|yet|get|become|have|a|the))* (?:[a-z]+ )?\Z"
@@ -137,9 +137,9 @@ class UnreadLines:
         check = finding.check
         meaning = _MEANINGS[check][0]
         examples = [unread.kind.example for unread in self._unread]
-        respelt = [(one, text, own.meaning) for one in examples for own in self._words if (text := _respelt(own, one))]
-        if first := next((one for one, _, its in respelt if its is meaning), None):
-            yield self._alternative(first, meaning, {text: its.value for _, text, its in respelt})
+        found = [(one, text, own.meaning) for one in examples for own in self._words if (text := respelt(own, one))]
+        if first := next((one for one, _, its in found if its is meaning), None):
+            yield self._alternative(first, meaning, {text: its.value for _, text, its in found})
         for unread in self._unread:
             is_of_nodes = self._nodes.issuperset(unread.nodes) if unread.nodes else not self._names_nodes_in_text
             is_takeover = unread_names.is_takeover(unread.name)
@@ -244,7 +244,8 @@ class UnreadLines:
 
     def _template_for(self, unread: _Unread, meaning: Meaning) -> str | None:
         captures = {"node", *(name for one in self._words for name in one.names)}
-        return self._drafter().template_as(unread.kind, meaning, captures)
+        own = reworded(self._words, meaning, unread.kind.example, self._sample)
+        return own or self._drafter().template_as(unread.kind, meaning, captures)
 
     def _alternative(self, member: Sampled, meaning: Meaning, words: dict[str, str]) -> Alternative[Suggestion]:
         return as_event(member, meaning, self._stated | words)._replace(is_stricter=True)
@@ -262,23 +263,6 @@ class UnreadLines:
             remedy = "If that line is such an event, write these words in a template for it."
             other = Suggestion("it is no event", words=dict.fromkeys(denied, Meaning.IGNORE.value) | self._stated)
             yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy, place), other, other, is_stricter=True)
-
-
-def as_event(member: Sampled, meaning: Meaning, words: dict[str, str]) -> Alternative[Suggestion]:
-    """Return the alternative in which an unmatched line has a meaning. `words` are all templates of that reading."""
-    place = Place(member.file, member.sentence.line)
-    problem = f"No template matches {place}, which may mean `{meaning}`: {shortened(message_of(member), 100)}."
-    other = Suggestion("that is what it means", words=words)
-    return Alternative(Doubt(Cause.AMBIGUOUS, problem, _IF_HARMLESS, place), other, other)
-
-
-def _respelt(own: Word, member: Sampled) -> str | None:
-    """Return a template with the capitals of a line, if only these keep it from matching."""
-    line, pattern = member.sentence.texts[0], own.template.exact
-    if (match := re.search(pattern.pattern, line, pattern.flags | re.IGNORECASE)) is None:
-        return None
-    spelt = {one.lower(): one for one in re.findall(r"\w+", match[0])}
-    return re.sub(r"(?<![{\w])\w+", lambda one: spelt.get(one[0].lower(), one[0]), own.text)
 
 
 def _writer_of(member: Sampled) -> tuple[str, ...]:

@@ -40,11 +40,11 @@ from dscheck.verification.binding.plain.finer_nodes import nested_in_one_log
 from dscheck.verification.binding.plain.single_tokens import single_token
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.settling.templates.captured_preambles import captured_preamble, holds_at_any_nodes
-from dscheck.verification.settling.templates.other_wordings import other_wordings, unread_replicas
+from dscheck.verification.settling.templates.other_wordings import as_event, other_wordings, reworded, unread_replicas
 from dscheck.verification.settling.templates.replica_guesses import OF_REPLICAS, ReplicaGuesses
 from dscheck.verification.settling.templates.shadows import is_of_user, matches, shadow_over
 from dscheck.verification.settling.templates.skipped_values import SkippedValues
-from dscheck.verification.settling.templates.unread_lines import UnreadLines, as_event
+from dscheck.verification.settling.templates.unread_lines import UnreadLines
 
 WEIGHED_CHECKS = (*TOPICS, *STATED_CHECKS)
 _PAIRING = ("msg", "stamp", "to", "from")
@@ -236,23 +236,30 @@ class Weighing:
 
     def _as_drafted(self, draft: Draft, finding: TraceFinding) -> Alternatives:
         needs_ends = finding.outcome is TraceOutcome.REJECTED
-        unread: dict[str, tuple[DraftedWord, Sampled]] = {}
+        unread: dict[str, tuple[Meaning, Sampled]] = {}
         for drafted in draft.words:
-            members = (member for guess in drafted.guesses for member in guess.kind.members.values())
-            member = next((one for one in members if self._word_for(one) is None), None)
-            if member and not (needs_ends and drafted.meaning is Meaning.LOCAL):  # It can only add a violation.
-                unread[drafted.template.text] = drafted, member
-        events = [pair for pair in unread.values() if pair[0].meaning is not Meaning.IGNORE]
+            if needs_ends and drafted.meaning is Meaning.LOCAL:  # It can only add a violation.
+                continue
+            for guess in drafted.guesses:
+                if member := next((one for one in guess.kind.members.values() if self._word_for(one) is None), None):
+                    unread.setdefault(self._template_for(drafted, member), (drafted.meaning, member))
+        events = [pair for pair in unread.values() if pair[0] is not Meaning.IGNORE]
         # Further ends cannot make holds overlap, and further beginnings cannot part them.
         relevant = [
-            (drafted, member)
-            for drafted, member in events
-            if drafted.meaning in (Meaning.SEND, Meaning.RECV) or (drafted.meaning in ENDINGS) == needs_ends
+            (meaning, member)
+            for meaning, member in events
+            if meaning in (Meaning.SEND, Meaning.RECV) or (meaning in ENDINGS) == needs_ends
         ]
         if relevant:
-            drafted, member = relevant[0]
-            words = self._stated | {text: one.meaning.value for text, (one, _) in unread.items()}
-            yield as_event(member, drafted.meaning, words)
+            meaning, member = relevant[0]
+            words = self._stated | {text: own.value for text, (own, _) in unread.items()}
+            yield as_event(member, meaning, words)
+
+    def _template_for(self, drafted: DraftedWord, member: Sampled) -> str:
+        """Return the template for an unread line. A draft cannot tell that the `owl` of one rare line is a node."""
+        captures = drafted.template.exact.groupindex.keys()
+        richer = [word for word in self._reading.words if not captures >= set(word.names)]
+        return reworded(richer, drafted.meaning, member, self._reading.sample) or drafted.template.text
 
     def _skipped_values(self, finding: TraceFinding) -> Alternatives:
         """Yield the reading that also captures a peer, an id or a stamp which the templates skip without `{_}`."""
