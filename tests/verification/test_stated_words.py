@@ -33,6 +33,7 @@ RULE_FILES = {
 }
 LOCK = "--word '{node} grabs=acquire' --word '{node} frees=release'"
 BARE = "--word grabs=acquire --word frees=release"
+EXPIRY = "--rules sent.dsc --word '{node} grabs=acquire' --word frees=release"
 OWN_KEYS = "--spec dimmer.dsc --field node=lamp --field event=what --word SET=dim"
 THREADS = LOCK.replace("{node}", "{node} {node}")
 PROGRESS = f"--rules lock_rules.dsc --word '{{node}} wants=asks' {LOCK} --finished"
@@ -214,9 +215,23 @@ CASES = {
         "--rules holds.dsc --word '{node} frees=release'",
         ACCEPTED,
     ),
-    "a release without a node": default(
-        log(TURNS), "--rules sent.dsc --word '{node} grabs=acquire' --word frees=release", REFUSED
+    "a release without a node": default(log(TURNS), EXPIRY, ACCEPTED),
+    "an overlap before such a release": default(log(OVERLAP), EXPIRY, REJECTED),
+    "such a release without a holder": (log(f"the lock frees; {TURNS}; it frees"), EXPIRY, ACCEPTED),
+    "such a release after a crash": (
+        log("a grabs; c shot a; b grabs; it frees; d grabs"),
+        EXPIRY.replace("sent.dsc", "dead.dsc"),
+        ACCEPTED,
     ),
+    "such a release by a logged node": default(log("a grabs; node=c frees; b grabs; it frees"), EXPIRY, REJECTED),
+    "such a release in a container": default(
+        {"app.log": "db-1 | 10:00:01 a grabs\ndb-2 | 10:00:02 it frees\ndb-1 | 10:00:03 b grabs\n"}, EXPIRY, UNKNOWN
+    ),
+    "a release without its lock": default(
+        log(TURNS), f"--rules sent.dsc {LOCK.replace('grabs', 'grabs {lock}')}", REFUSED
+    ),
+    "terms with a letter": (log(TERMS.replace("term ", "term T")), "--rules roles.dsc", ACCEPTED),
+    "one term with a letter": default(log(TERMS.replace("term 2", "term T1")), "--rules roles.dsc", REJECTED),
     "a capture that no field takes": default(
         log(f"{TERMS}; a got 3"), "--rules roles.dsc --word '{node} got {ttl}=acquire'", REFUSED
     ),

@@ -14,6 +14,7 @@ plain traces holds for sentences.
 | `matching` | Makes the record of one sentence, with `captured_types` and `stated_captures`. It defines the result. |
 | `copied_lines` | Spares it most lines of a long log, by the experiments of `line_plans`. |
 | `matched_logs` | Applies both to a file. `names`, `clock_lines`, `own_roles` and `run_kills` complete the records. |
+| `holders` | Finds the node of a release that names none. |
 | `skipped` | Finds the values that the templates skip, and writes those that would capture one. |
 | `kinds` | Groups a sample by the templates of the miner, and cuts such a template down to what matters. |
 | `drafting` | Guesses the meanings of the kinds, and their captures. `slots` says which value is which. |

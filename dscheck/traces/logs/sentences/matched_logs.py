@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from dscheck.traces.events.event import ENTRY, Place
+from dscheck.traces.events.event import ENTRY
 from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.sentences.copied_lines import CopiedLines
 from dscheck.traces.logs.sentences.lines import Sentence, SentenceReader
@@ -28,8 +28,6 @@ class MatchedLog:
         lines: those with a record, in their order. In a long log, one stands for its copies.
         counts: the number of lines that each template has taken.
         has_unnamed_releases: some words name their node, but not one that means `release`.
-        unnamed_release: the first line that releases a lock without naming the holder.
-        surplus_release: the first such line that finds no holder, although its lock has had one.
         bystanders: the number of records that only show that a node was logged.
         reader: has the doubts and the number of lines.
 
@@ -49,8 +47,6 @@ class MatchedLog:
         self.file = file
         self.form = form
         self.words = words
-        self.unnamed_release: Place | None = None
-        self.surplus_release: Place | None = None
         self.bystanders = 0
         unnamed = [word.meaning for word in words if not word.captures("node")]
         self.has_unnamed_releases = Meaning.RELEASE in unnamed and len(unnamed) < len(words)

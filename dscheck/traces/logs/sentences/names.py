@@ -12,6 +12,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.vocabulary import Meaning, is_key_of_command, rank_of_key
 from dscheck.traces.logs.plain.times import are_interleaved
 from dscheck.traces.logs.sentences.clock_lines import join_clock_lines
+from dscheck.traces.logs.sentences.holders import Holders
 from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of
 from dscheck.traces.logs.sentences.matched_logs import MatchedLog
 from dscheck.traces.logs.sentences.matching import EVENT, NAMES, REPORT, Line, is_recognized, node_keys
@@ -56,26 +57,24 @@ def name_nodes(logs: Sequence[MatchedLog], renamed: Mapping[str, str]) -> str:
 def _complete(log: MatchedLog, file_node: str, *, by_logger: bool, is_alone: bool) -> None:
     """Name the nodes of one log. If a file or a container names only one node, its other lines are of that node.
 
-    Otherwise a release that names no node, such as `the lock has expired`, ends the oldest open hold of its lock.
-    If there is none, the release is dropped, since an excerpt may begin during a hold.
+    Otherwise `Holders` finds the node of a release.
     """
     named: defaultdict[Any, set[str]] = defaultdict(set)
     for line in log.lines:
         if line.word and "node" in line.word.names:
             named[line.record.get(CONTAINER)].add(line.record["node"])
     lines = []
-    holders = _Holders() if log.has_unnamed_releases else None
+    holders = Holders(log.reader.doubts.assume) if log.has_unnamed_releases else None
     for line in log.lines:
         record = line.record
         if not (line.word and "node" in line.word.names):
             of_source = named.get(record.get(CONTAINER), ())
             node = next(iter(of_source)) if len(of_source) == 1 and "node" not in record else _logged_node(line)
-            if node is None and of_source and holders and (node := holders.released_by(line)):
-                log.unnamed_release = log.unnamed_release or Place(log.file, line.number)
-            if node is None and of_source and holders and holders.has_none_for(line):
-                if holders.has_had_one_for(line):
-                    log.surplus_release = log.surplus_release or Place(log.file, line.number)
-                continue
+            if node is None and of_source and holders and line.word and line.word.meaning is Meaning.RELEASE:
+                place = Place(log.file, line.number)
+                if holders.drops(_lock_of(line), place):
+                    continue
+                node = holders.holder_of(_lock_of(line), place)
             if node is None and of_source and line.word and line.word.meaning is Meaning.FENCED:
                 node = record.get(LOGGER, file_node)  # A resource seldom names itself, as its clients do.
             if node is None and (of_source or (is_alone and record.get(EVENT) == REPORT)):
@@ -88,60 +87,15 @@ def _complete(log: MatchedLog, file_node: str, *, by_logger: bool, is_alone: boo
             )
         record.pop(LOGGER, None)
         lines.append(line)
-        if holders:
-            holders.follow(line)
+        if holders and line.word:
+            holders.follow(line.word.meaning, record["node"], _lock_of(line))
     log.lines = lines
-
-
-class _Holders:
-    """Follows the open holds of one log in the order of its lines."""
-
-    def __init__(self) -> None:
-        self._open: dict[tuple[str, str | None], None] = {}  # each node with its lock, the oldest first
-        self._acquired: set[str | None] = set()  # the locks that have had a hold
-
-    def released_by(self, line: Line) -> str | None:
-        """Return the node whose hold a line ends. A release that names no lock needs all holds to be of one."""
-        if not (line.word and line.word.meaning is Meaning.RELEASE):
-            return None
-        released = _lock_of(line)
-        holds = [hold for hold in self._open if _may_be_same(hold[1], released)]
-        holds = [hold for hold in holds if released and hold[1] == released] or holds
-        return holds[0][0] if len({lock for _, lock in holds}) == 1 else None
-
-    def has_none_for(self, line: Line) -> bool:
-        """Return whether a line is a release, and no open hold may be of its lock."""
-        if not (line.word and line.word.meaning is Meaning.RELEASE):
-            return False
-        released = _lock_of(line)
-        return not any(_may_be_same(lock, released) for _, lock in self._open)
-
-    def has_had_one_for(self, release: Line) -> bool:
-        """Return whether an earlier hold may have been of the lock of a release."""
-        released = _lock_of(release)
-        if released is None:
-            return bool(self._acquired)
-        return not self._acquired.isdisjoint((released, None))
-
-    def follow(self, line: Line) -> None:
-        """Begin or end the holds of the node of a line."""
-        meaning = line.word and line.word.meaning
-        node, lock = line.record["node"], _lock_of(line)
-        if meaning is Meaning.ACQUIRE:
-            self._open.setdefault((node, lock))
-            self._acquired.add(lock)
-        elif meaning in (Meaning.RELEASE, Meaning.CRASH):
-            self._open = {hold: None for hold in self._open if hold[0] != node or not _may_be_same(hold[1], lock)}
 
 
 def _lock_of(line: Line) -> str | None:
     """Return the lock that a capture or a usual key of a line names."""
     names = (str(value) for key, value in line.record.items() if rank_of_key(key, "lock") is not None)
     return next(names, None)
-
-
-def _may_be_same(lock: str | None, other: str | None) -> bool:
-    return None in (lock, other) or lock == other
 
 
 def _may_lack_node(line: Line) -> bool:

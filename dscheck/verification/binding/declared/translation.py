@@ -15,16 +15,19 @@ from dscheck.language.rules.event_fields import INVALID_FIELD
 from dscheck.language.rules.matches import MATCH, Match
 from dscheck.language.rules.templates import Template
 from dscheck.language.rules.terms import RuleFile
-from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.account import Assumption, Cause, Doubt
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.events.event import Fact, FileOrigins, NodeLog, Place, TimeBase, Trace
+from dscheck.traces.events.event import CRASH, Fact, FileOrigins, NodeLog, Place, TimeBase, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ATTRIBUTE_DEFAULTS, PackedEvents, nodes_in, packed
 from dscheck.traces.lifetimes.origins import ORIGIN, Origin
 from dscheck.traces.logs.meaning.node_logs import Processes
+from dscheck.traces.logs.meaning.vocabulary import Meaning
+from dscheck.traces.logs.sentences.holders import Holders
 from dscheck.traces.logs.syntax.fields import EventBuilder
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.traces.logs.syntax.service_logs.log_lines import FILE
 from dscheck.traces.logs.syntax.times.time_bases import has_plain_times
 from dscheck.traces.logs.templates import needs
 from dscheck.traces.logs.templates.reader import RuleReader
@@ -32,6 +35,7 @@ from dscheck.traces.wording.facts import without_fact
 from dscheck.verification.binding.declared.filled_fields import FilledFields, as_records
 
 _TIME_PAIR = re.compile(r"\b(?:ts|time|timestamp)=\{(\w+)\}", re.IGNORECASE)  # `ts={clock}` in a template
+_MEANINGS_OF_HOLDS = {True: Meaning.ACQUIRE, False: Meaning.RELEASE}
 _Value = TypeVar("_Value")
 
 
@@ -74,6 +78,11 @@ class Translator:
         positions, matches = _in_order_of_declaration(matched)
         writer_of_match = matched.column_at("node", positions)
         columns = self._attributes(matched, positions, matches, writer_of_match)
+        notes = list(trace.notes)
+        if dropped := self._name_releases(trace, positions, matches, columns, notes.append):
+            kept = np.delete(np.arange(len(positions)), dropped).tolist()
+            positions, matches, writer_of_match = positions[kept], _at(matches, kept), _at(writer_of_match, kept)
+            columns = {name: _at(values, kept) for name, values in columns.items()}
         if not keeps_times:
             del columns["time"]
         numbered = _number(columns, partial(matched.places_at, positions))
@@ -100,6 +109,7 @@ class Translator:
             trace,
             header=replace(trace.header, nodes=nodes_in(events)),
             events=events,
+            notes=tuple(notes),
             time_bases=bases,
             node_logs=logs if keeps_times else {},
             edges=replace(_with_guesses(trace.edges, columns["node"], matches), numbered=numbered),
@@ -144,10 +154,44 @@ class Translator:
                 assign(attribute, readable, values)
         return columns
 
+    def _name_releases(
+        self,
+        trace: Trace,
+        positions: Numbers,
+        matches: Sequence[Match],
+        columns: dict[str, list[Any]],
+        assume: Callable[[Assumption], None],
+    ) -> list[int]:
+        """Give its holder to each release of a word that names no node. Return the rows of those that find none."""
+        if "holds" not in columns or not any(one.option and not _names_node(one) for one in self._rules.templates):
+            return []
+        nodes = columns["node"]
+        named = {node for node, match in zip(nodes, matches, strict=True) if _names_node(match.template)}
+        holders = Holders(assume)
+        dropped = []
+        locks, actions = (columns.get(name) or [None] * len(nodes) for name in ("lock", "action"))
+        places = packed(trace.events).places_at(positions)
+        for row, (match, holds, lock, place) in enumerate(zip(matches, columns["holds"], locks, places, strict=True)):
+            source = trace.edges.guessed_nodes.get(nodes[row])
+            if holds is False and match.template.option and source and named and nodes[row] not in named:
+                if source == FILE and len(named) > 1 and holders.drops(lock, place):
+                    dropped.append(row)
+                elif source == FILE and (holder := holders.holder_of(lock, place) if len(named) > 1 else min(named)):
+                    nodes[row] = holder
+                else:
+                    self._doubt(match.template, place, "names no node that may hold the lock")
+            meaning = Meaning.CRASH if actions[row] == CRASH else _MEANINGS_OF_HOLDS.get(holds)
+            holders.follow(meaning, nodes[row], lock)
+        return dropped
+
     def _doubt(self, template: Template, place: Place, problem: str) -> None:
         problem = f"{place} matches `{template.event}` ({template.origin(self._rules.path)}), but {problem}."
         remedy = "Correct the declaration, or add an earlier wording for such lines."
         self.doubts.setdefault((place.file, template.line), Doubt(Cause.UNREADABLE, problem, remedy, place, lines=1))
+
+
+def _names_node(template: Template) -> bool:
+    return "node" in template.exact.groupindex or any(field.key == "node" for field in template.fields)
 
 
 def _with_guesses(edges: FileOrigins, nodes: Sequence[str], matches: Sequence[Match]) -> FileOrigins:

@@ -59,8 +59,6 @@ class _OfFile:
         self.bystanders = log.bystanders
         self.nodes = nodes_in([log])
         self.holders = {meaning: holders_in([log], meaning) for meaning in _BEGINNINGS.values()}
-        self.unnamed_release = log.unnamed_release
-        self.surplus_release = log.surplus_release
 
 
 class Account:
@@ -149,14 +147,8 @@ class Account:
     def _with_caveats(self, finding: TraceFinding, files: Sequence[_OfFile]) -> TraceFinding:
         if finding.outcome is TraceOutcome.UNKNOWN:
             return replace(finding, reason=_for_templates(finding.reason), remedy=_for_templates(finding.remedy))
-        if finding.check == LOCKS and (release := next(filter(None, (one.unnamed_release for one in files)), None)):
-            text = f"A release that names no node, such as {release}, is by the holder of its lock."
-            finding = assuming(finding, Assumption(AssumptionKind.READING, text))
         if finding.outcome is not TraceOutcome.ACCEPTED:
             return finding
-        if finding.check == LOCKS and (release := next(filter(None, (one.surplus_release for one in files)), None)):
-            text = f"A release that finds no holder, such as {release}, ends no hold that overlaps another."
-            finding = assuming(finding, Assumption(AssumptionKind.READING, text))
         if finding.check in _BEGINNINGS:
             meaning = _BEGINNINGS[finding.check]
             return with_only_holder(finding, {node for file in files for node in file.holders[meaning]})
