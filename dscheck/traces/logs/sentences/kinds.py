@@ -8,7 +8,7 @@ Sent update to host {to}...clock: {lc}                                 a templat
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -21,6 +21,7 @@ from dscheck.traces.logs.syntax.service_logs.log_lines import LEVEL, TIME
 from dscheck.traces.logs.templates.template_mining import masked, with_named_holes
 
 _MAX_LENGTH = 1000  # characters of a sentence
+_DIGITS_AS_ZEROS = str.maketrans("123456789", "0" * 9)
 _BREAK = "\0"  # The miner writes `...` for it.
 # `[1, 0]`, `(1 0)`, `[a:1, b:0]` or `[{a,1},{b,0}]`; `{"a": 1}` or `map[a:1 b:0]`; `1,0,2`
 _VECTOR = lazy_pattern(
@@ -221,11 +222,12 @@ def kinds_of(sample: Sequence[Sampled]) -> list[Kind]:
     """Group the sentences of a sample, in the order of their first lines. Those without any words are omitted."""
     texts = [_text_of(member) for member in sample]
     names = _names_in(texts)
+    template_for = cache(masked)  # A template has no digit, so most lines share the result with an earlier one.
     kinds: dict[str, Kind] = {}
     for position, (member, text) in enumerate(zip(sample, texts, strict=True)):
         replaced: list[str] = []
         prepared = _with_stand_ins(text, names, replaced)
-        if template := masked(prepared):
+        if template := template_for(prepared.translate(_DIGITS_AS_ZEROS)):
             kinds.setdefault(template, Kind(template)).add(position, member, prepared, replaced)
     return list(kinds.values())
 
