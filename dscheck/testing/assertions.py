@@ -169,9 +169,6 @@ def assert_conforms(
         AssertionError: the trace is rejected or the result is unknown.
     """
     __tracebackhide__ = True
-    # A spec may have a constant named `rules`, whose value is never a path.
-    if isinstance(rules, int) or (isinstance(rules, str) and not {".", "/"} & {*rules} and not Path(rules).is_file()):
-        constants, rules = {**constants, "rules": rules}, None
     if isinstance(trace, Iterator):  # Its headers may be read before it is verified.
         trace = list(trace)
     named = {"complete": complete, "finished": finished, "durations": durations, "slack": slack, "skew": skew}
@@ -183,7 +180,7 @@ def assert_conforms(
         specs = [*filter(None, map(_valid_spec, _spec_paths(spec, trace)))]
         for name in sorted(options.keys() & {name for checked in specs for name in checked.constants}):
             constants[name] = options.pop(name)
-        for name in further.difference(*map(settable_names, specs), {"rules"}):
+        for name in further.difference(*map(settable_names, specs)):
             options[name] = constants.pop(name)
         for checked in specs:
             require_unambiguous(checked, own)
