@@ -69,7 +69,7 @@ def test_the_site_has_every_page(site):
 def test_every_link_of_the_index_is_a_link_on_the_site(site):
     article = (site / "index.html").read_text("utf-8").partition("<article")[2].partition("</article>")[0]
     links = re.findall(r"(?<!!)\[([^\]]*)\]\(", (DOCS / "index.md").read_text("utf-8"))
-    assert len(re.findall(r'<a class="reference internal" href="[\w/-]+\.html">', article)) == len(links)
+    assert len(re.findall(r'<a class="reference internal" href="[\w/-]+\.html[#"]', article)) == len(links)
     assert "Beside the peers" in (site / "project" / "benchmarks.html").read_text("utf-8")
 
 
