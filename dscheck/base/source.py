@@ -4,7 +4,6 @@ import re
 from bisect import bisect_right
 from contextlib import suppress
 from dataclasses import field, replace
-from errno import EILSEQ
 from functools import lru_cache
 from pathlib import Path
 
@@ -87,21 +86,13 @@ class SourceFile:
         """Read a file, with the specs that it names.
 
         Raises:
-            OSError: the file cannot be read or decoded.
+            OSError: the file cannot be read.
         """
-        data = path.read_bytes()
-        try:
-            return SourceFile.of_bytes(str(path), data).with_references()
-        except UnicodeDecodeError as error:
-            raise OSError(EILSEQ, f"byte {error.start} is not {error.encoding.upper()}", str(path)) from None
+        return SourceFile.of_bytes(str(path), path.read_bytes()).with_references()
 
     @staticmethod
     def of_bytes(path: str, data: bytes) -> "SourceFile":
-        """Decode `data`, dropping a byte-order mark and normalising line ends.
-
-        Raises:
-            UnicodeDecodeError: as for `decoded`.
-        """
+        """Decode `data`, dropping a byte-order mark and normalising line ends."""
         return SourceFile(path, decoded(data))
 
     @property
@@ -176,10 +167,7 @@ def examples_folder() -> Path:
 def contents_with_references(path: Path) -> bytes:
     """Return the bytes of a file and of the specs that it names, for use in a cache key."""
     data = path.read_bytes()
-    try:
-        source = SourceFile.of_bytes(str(path), data).with_references()
-    except UnicodeDecodeError:  # Reading the spec reports it.
-        return data
+    source = SourceFile.of_bytes(str(path), data).with_references()
     return b"\0".join([data, *(file.text.encode() for file in source.referenced)])
 
 

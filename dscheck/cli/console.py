@@ -98,13 +98,11 @@ def os_error_text(error: OSError) -> str:
 
 @contextmanager
 def reading(name: str) -> Iterator[None]:
-    """Turn I/O and decoding errors raised while reading the file `name` into user-facing errors."""
+    """Turn I/O errors raised while reading the file `name` into user-facing errors."""
     try:
         yield
     except OSError as error:
         raise UserError(f"cannot read {name}: {os_error_text(error)}") from error
-    except UnicodeDecodeError as error:
-        raise UserError(f"cannot read {name}: byte {error.start} is not {error.encoding.upper()}") from error
 
 
 def print_error(message: str, *, help: str = "") -> None:  # noqa: A002

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.decoding import decoded
 from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import hint
 
@@ -54,7 +55,7 @@ def _defaults(command: click.Command, options: Mapping[str, click.Parameter], st
         path = next(
             candidate for folder in (start, *start.parents) if (candidate := folder / "pyproject.toml").is_file()
         )
-        text = path.read_text("utf-8-sig", "replace")
+        text = decoded(path.read_bytes())
     except (StopIteration, OSError):
         return {}
     if not options or not re.search(_MAY_HAVE_TABLE, text):  # Avoid importing the TOML parser.

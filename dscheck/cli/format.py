@@ -6,7 +6,7 @@ from pathlib import Path
 
 import click
 
-from dscheck.base.decoding import decoded
+from dscheck.base.decoding import decoded, is_decoded_exactly
 from dscheck.base.diagnostics import SpecError, UserError
 from dscheck.base.source import SourceFile
 from dscheck.base.wording import counted
@@ -44,8 +44,14 @@ def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
     for name in map(str, found):
         try:
             with reading(name):
-                source = _read(name)
+                data = _read(name)
+            source = SourceFile("<stdin>" if name == STANDARD_INPUT else name, decoded(data)).with_references()
             text = format_spec(source)
+            is_written = not (only_check or diff) and (name == STANDARD_INPUT or text != source.text)
+            if is_written and not is_decoded_exactly(data):  # Escapes would replace the user's characters.
+                raise UserError(
+                    f"{source.path} is not formatted, since some of its bytes are not UTF-8; save it as UTF-8"
+                )
         except SpecError as error:
             write_stderr(diagnostics_as_text(error.source, error.diagnostics, style=style_for(sys.stderr)) + "\n")
             code = EXIT_INVALID_INPUT
@@ -68,13 +74,12 @@ def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
     return code
 
 
-def _read(name: str) -> SourceFile:
-    """Read a spec strictly, since escaped bytes would be written back in place of the user's characters."""
+def _read(name: str) -> bytes:
     if name == STANDARD_INPUT:
-        return SourceFile("<stdin>", decoded(sys.stdin.buffer.read(), "strict"))
+        return sys.stdin.buffer.read()
     if Path(name).is_dir():
         raise UserError(f"there is no readable spec (*.dsc) in {name}")
-    return SourceFile(name, decoded(Path(name).read_bytes(), "strict")).with_references()
+    return Path(name).read_bytes()
 
 
 def _diff(name: str, before: str, after: str) -> str:

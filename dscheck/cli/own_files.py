@@ -3,6 +3,8 @@
 import re
 from pathlib import Path
 
+from dscheck.base.decoding import decoded
+
 _SAMPLE_BYTES = 1 << 16  # from each end of a file
 _BEGINNING_OF_REPORT = (
     r'\{\s+"format": \d+,\s+"(?:dscheck|verdict|outcome)": ',
@@ -39,6 +41,6 @@ def _ends_of(path: Path) -> tuple[str, str]:
         with path.open("rb") as file:
             head = file.read(_SAMPLE_BYTES)
             file.seek(max(0, path.stat().st_size - _SAMPLE_BYTES))
-            return head.decode(errors="replace"), file.read().decode(errors="replace")
+            return decoded(head), decoded(file.read())
     except OSError:
         return "", ""

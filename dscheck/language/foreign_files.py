@@ -25,7 +25,7 @@ _FIRST_WORD = lazy_pattern(r"\w+(?=[ \t]|$)", re.MULTILINE)
 
 def is_foreign(head: str) -> bool:
     """Return whether a `*.dsc` file with this beginning belongs to another tool."""
-    text = head.replace("\0", "").replace("\ufffd", "")  # what UTF-16 adds, if it is decoded as UTF-8
+    text = head.replace("\0", "")  # A spec in UTF-16 without a byte-order mark is reported too.
     start = skip_blank(text, 0)
     if start == len(text) or is_another_tools(text):
         return start < len(text)

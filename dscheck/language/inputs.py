@@ -6,6 +6,7 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
+from dscheck.base.decoding import decoded
 from dscheck.base.diagnostics import Diagnostic, SpecError, UserError, about_option
 from dscheck.base.source import SourceFile, examples_folder
 from dscheck.base.time_units import EXPONENT
@@ -24,9 +25,9 @@ from dscheck.language.syntax.times_of_day import TIME_OF_DAY
 
 STDIN = "-"
 SUFFIX = ".dsc"
-_MAX_HEADER_LENGTH = 100_000  # characters to scan for another tool's header
-_DECLARATION = rb"(?m)^\W*protocol +\w|^process +\w+ *[\[:]"
-_SCENARIO = rb"\s*scenario \w+:"
+_MAX_HEADER_BYTES = 100_000  # to scan for another tool's header
+_DECLARATION = r"(?m)^\W*protocol +\w|^process +\w+ *[\[:]"
+_SCENARIO = r"\s*scenario \w+:"
 _NUMBER = rf"[0-9]+(?:\.[0-9]+)?(?:{EXPONENT.pattern})?"
 _WITH_POLICY = r"(.*[\w)])\s+([A-Za-z]+)"  # `N + 1 drop`, but not `N + F`
 _PACKAGE_FOLDERS = ("site-packages", "dist-packages")
@@ -87,7 +88,7 @@ def sources(paths: Sequence[Path | str]) -> Iterator[SourceFile | tuple[str, Dia
         yield "<no input>", Diagnostic("", "no spec was given", help="the list of files and directories is empty")
     for path in find_specs(paths)[0]:
         if str(path) == STDIN:
-            yield _decode("<stdin>", sys.stdin.buffer.read())
+            yield SourceFile.of_bytes("<stdin>", sys.stdin.buffer.read()).with_references()
         elif _is_directory(path) and os.access(path, os.R_OK):
             remedy = "name a spec, or create one with `dscheck new mutex`"
             yield str(path), Diagnostic("", f"there is no spec (*{SUFFIX}) in {path}", help=remedy)
@@ -114,7 +115,7 @@ def is_spec_file(path: Path) -> bool:
 def holds_rules(path: Path) -> bool:
     """Return whether a `*.dsc` file is a rule file, which has nothing to model-check."""
     head = _head(path)
-    return len(head) < _MAX_HEADER_LENGTH and is_rule_file(head)
+    return is_rule_file(head) and path.stat().st_size < _MAX_HEADER_BYTES
 
 
 def begins_like_spec(path: Path) -> bool:
@@ -125,21 +126,21 @@ def begins_like_spec(path: Path) -> bool:
 def _head(path: Path) -> str:
     """Return the beginning of a file, or nothing if it cannot be read."""
     try:
-        with path.open(encoding="utf-8-sig", errors="replace") as file:
-            return file.read(_MAX_HEADER_LENGTH)
+        with path.open("rb") as file:
+            return decoded(file.read(_MAX_HEADER_BYTES))
     except OSError:
         return ""
 
 
 def _read(path: Path) -> SourceFile | tuple[str, Diagnostic]:
     try:
-        data = path.read_bytes()
-        if path.suffix.lower() != SUFFIX and data.strip() and not re.search(_DECLARATION, data):
+        text = decoded(path.read_bytes())
+        if path.suffix.lower() != SUFFIX and text.strip() and not re.search(_DECLARATION, text):
             remedy = f"to check a recorded trace or a log, run `{dscheck_command('verify', [path])}`"
-            if re.match(_SCENARIO, data):
+            if re.match(_SCENARIO, text):
                 remedy = "it is a scenario, which is part of a spec: append it to that file, and check the spec"
             return str(path), Diagnostic("", f"{path} is not a spec", help=remedy)
-        return _decode(str(path), data)
+        return SourceFile(str(path), text).with_references()
     except FileNotFoundError:
         return str(path), Diagnostic("", f"there is no file {path}", help=_missing_file_help(path))
     except OSError as error:
@@ -152,14 +153,6 @@ def _missing_file_help(path: Path) -> str:
     if is_example and Path(suggestion).stem != path.stem:
         return f"`dscheck examples {path.stem}` copies the example of that name into this folder"
     return f"did you mean {suggestion}?" if suggestion else ""
-
-
-def _decode(name: str, data: bytes) -> SourceFile | tuple[str, Diagnostic]:
-    try:
-        return SourceFile.of_bytes(name, data).with_references()
-    except UnicodeDecodeError as error:
-        message = f"byte {error.start} of {name} is not {error.encoding.upper()}"
-        return name, Diagnostic("", message, help="save the file as UTF-8")
 
 
 def overrides_of(constants: Mapping[str, str]) -> dict[str, syntax.Expression]:

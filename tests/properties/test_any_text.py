@@ -72,9 +72,7 @@ def test_a_statement_outdented_from_its_action_is_a_syntax_error() -> None:
 def test_undecodable_bytes(tmp_path: Path) -> None:
     path = tmp_path / "appended.dsc"
     path.write_bytes("protocol P\n".encode("utf-16") + b"#")
-    report = dscheck.check(path)
-    assert report.exit_code() == 2
-    assert "UTF-16" in str(report)
+    assert dscheck.check(path).exit_code() == 2
 
 
 DEEP = {

@@ -11,6 +11,7 @@ from hashlib import sha256
 from pathlib import Path
 from traceback import walk_stack
 
+from dscheck.base.decoding import decoded
 from dscheck.host.terminal import shell_command
 from dscheck.testing.asyncio_simulation.conditions import ConditionFailed
 from dscheck.testing.asyncio_simulation.event_log import Record
@@ -55,7 +56,7 @@ def requested_replay() -> tuple[Schedule, str] | None:
     if not path:
         return None
     try:
-        saved = json.loads(Path(path).read_text("utf-8"))
+        saved = json.loads(decoded(Path(path).read_bytes()))
         if saved["format"] != _FORMAT:
             raise ValueError(f"its format is not {_FORMAT}")
         deviations = tuple(((tuple(default), visit), tuple(choice)) for (default, visit), choice in saved["deviations"])

@@ -176,7 +176,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None, *, strict
 def is_other_toml(path: Path) -> bool:
     """Return whether a file is intact TOML with a foreign key, and none that resembles a typical one of a sidecar."""
     try:
-        table = tomllib.loads(decoded(path.read_bytes(), "strict"))
+        table = tomllib.loads(decoded(path.read_bytes()))
     except (OSError, ValueError):
         return False
     return not table.keys() <= set(KEYS) and not any(closest(key.lower(), _TYPICAL_KEYS, _SIMILARITY) for key in table)
@@ -270,8 +270,8 @@ def _model_beside(shown: Path, model: str) -> str:
 
 def _sidecar(path: Path, shown: Path) -> dict[str, Any]:
     try:
-        table = tomllib.loads(decoded(path.read_bytes(), "strict"))
-    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
+        table = tomllib.loads(decoded(path.read_bytes()))
+    except tomllib.TOMLDecodeError as error:
         raise WrongSidecar(f"{shown} is not valid TOML: {error}") from None
     for name in _TABLES:
         if isinstance(table.get(name), dict):
@@ -341,7 +341,7 @@ def _refuse_renamed_check(table: Mapping[str, Any], specs_of_headers: set[str], 
     from dscheck.model_checking.pipeline import check_names
 
     for spec in [shown.parent / table["spec"]] if "spec" in table else specs_of_headers:
-        with suppress(OSError, UnicodeDecodeError, SpecError):  # The check reports these.
+        with suppress(OSError, SpecError):  # The check reports these.
             if any(table["words"]["check"] in (name, name.partition("[")[0]) for name, _ in check_names(spec)):
                 raise _below_table("check", "words", shown)
 

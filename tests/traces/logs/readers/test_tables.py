@@ -58,7 +58,6 @@ LOCAL = ("2024/03/05 11:00:01,0+01:00", "2024-03-05 10:00:02", "2024-03-05T10:00
         "\ufeff" + written(),
         written().encode("utf-16"),
         written(separator="\t", end="\r\n").encode("utf-16"),
-        written().encode("utf-32"),
         written(separator=";"),
         written(separator="|"),
         'sep=;\r\n' + written(separator=";"),

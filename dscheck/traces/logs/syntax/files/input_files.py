@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
+from dscheck.base.decoding import decoded
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.wording import counted, listed
 from dscheck.host.files import files_below
@@ -25,7 +26,7 @@ _ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT
 _SUFFIXED = lazy_pattern(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}", re.DOTALL)  # app.log.1, app.log-20250314
 _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log", re.DOTALL)  # app.1.log, app-2025-03-14T10-00-00.000.log
 _OF_KUBELET = lazy_pattern(r"(\d{1,6})\.log(?:\.\d{8}-\d{6})?(?:\.gz)?")
-_OF_RUNTIME = lazy_pattern(rb'\S+ std(?:out|err) [FP] |\{"log":')
+_OF_RUNTIME = lazy_pattern(r'\S+ std(?:out|err) [FP] |\{"log":')
 
 
 def trace_files(paths: Iterable[str], skipped: list[str] | None = None) -> list[str]:
@@ -144,7 +145,7 @@ def restart_number(file: str) -> int | None:
         with suppress(OSError, ValueError):
             for sibling in filter(Path.is_file, Path(file).parent.glob("[0-9]*.log")):
                 with sibling.open("rb") as stream:
-                    if start := stream.read(100):
+                    if start := decoded(stream.read(200)):
                         return int(match[1]) if _OF_RUNTIME.match(start) else None
     return None
 

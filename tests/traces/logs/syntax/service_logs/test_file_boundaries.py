@@ -110,7 +110,7 @@ def test_compressed_file_appended_to_text(verified, compress):
 
 def test_utf_8_appended_to_utf_16(verified):
     report = verified({"all.log": TWO_TERMS.encode("utf-16") + 2 * SECOND_LEADER.encode()})
-    assert "UTF-8" in report.errors[0].message
+    assert report.outcome == "unknown"
 
 
 @pytest.mark.second_tier

@@ -70,9 +70,9 @@ def test_an_object_called_other_replaces_no_field(verified, tmp_path):
     "rest",
     [b"n2 | state=leader term=1 \n", b"n1 | lc=1\n", "\ufeffn2 | state=leader term=1\n".encode("utf-16-be")],
 )
-def test_a_second_encoding_is_an_error(verified, rest):
+def test_a_second_encoding_is_a_damaged_line(verified, rest):
     start = "\ufeffn1 | state=leader term=1 lc=2\nn2 | state=follower term=1 lc=1\n".encode("utf-16-le")
-    assert "continues" in verified(start + rest).errors[0].message
+    assert verified(start + rest).outcome == "unknown"
 
 
 def test_closed_standard_input_is_an_error_of_the_input(monkeypatch):
