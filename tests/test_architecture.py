@@ -28,12 +28,12 @@ SLOW_IMPORTS = {
     "dscheck.language.typechecking.sorting", "dscheck.model_checking.verdicts.one_property",
     "dscheck.model_checking.engines.native.product", "dscheck.model_checking.model.lowering.encodings.deadlines",
     "dscheck.model_checking.model.lowering.formulas.forward_runs", "dscheck.results.sweep", "dscheck.run_results",
-    "dscheck.traces",
+    "dscheck.traces", "filelock", "psutil",
 }  # fmt: skip
 # Nor must verifying a short log import these. It does need numpy, in which events are stored at every length.
 SLOW_IMPORTS_OF_LOGS = {
     "difflib", "hashlib", "importlib.metadata", "lark", "msgspec", "networkx", "numpy.ma", "numpy.random", "rich",
-    "subprocess", "tempfile", "z3",
+    "filelock", "psutil", "subprocess", "tempfile", "z3",
     "dscheck.conformance", "dscheck.language.syntax", "dscheck.model_checking", "dscheck.report.diagrams",
     "dscheck.report.text.as_text", "dscheck.results.sweep", "dscheck.run_results",
     "dscheck.traces.checks.windows.histories", "dscheck.traces.rules",

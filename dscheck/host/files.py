@@ -4,12 +4,9 @@ import errno
 import os
 import stat
 import sys
-import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
-
-_LOCK_RETRY_SECONDS = 0.05
 
 
 def files_below(
@@ -42,43 +39,16 @@ def file_lock(path: Path, *, wait: bool) -> Iterator[None]:
 
     Raises:
         BlockingIOError: The file is already locked, and `wait` is false.
-        OSError: The file cannot be opened, or its file system has no locks.
+        OSError: The file cannot be opened or locked.
     """
-    descriptor = open_for_update(path)
-    try:
-        while not _try_lock(descriptor):
-            if not wait:
-                raise BlockingIOError(f"{path} is locked")
-            time.sleep(_LOCK_RETRY_SECONDS)
+    from filelock import FileLock, Timeout
+
+    with ExitStack() as held:
         try:
-            yield
-        finally:
-            _unlock(descriptor)
-    finally:
-        os.close(descriptor)
-
-
-def _try_lock(descriptor: int) -> bool:
-    try:
-        if sys.platform == "win32":
-            import msvcrt
-
-            msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
-        else:
-            import fcntl
-
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except (BlockingIOError, PermissionError):
-        return False
-    return True
-
-
-def _unlock(descriptor: int) -> None:
-    """Closing a file releases its lock, but Windows may do so only after a delay."""
-    if sys.platform == "win32":
-        import msvcrt
-
-        msvcrt.locking(descriptor, msvcrt.LK_UNLCK, 1)
+            held.enter_context(FileLock(path, blocking=wait))
+        except Timeout:
+            raise BlockingIOError(f"{path} is locked") from None
+        yield
 
 
 def open_for_update(path: Path) -> int:

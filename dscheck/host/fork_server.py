@@ -8,6 +8,9 @@ whenever it receives the descriptors for one:
 
 Only a parent can wait for a process. So each child has a *reaper*, which does that, and whose exit closes a pipe to the
 caller. Server and children have sessions of their own. The server ends when the caller closes its socket or dies.
+
+The `forkserver` of `multiprocessing` does not fit. It has one server, which keeps the environment of its start, whereas
+only some workers need `LD_PRELOAD`. And each of its children runs the caller's main module again.
 """
 
 import gc

@@ -1,12 +1,19 @@
-"""Measures the memory of this process and of the machine. All sizes are in bytes."""
+"""Measures the memory of this process and of the machine. All sizes are in bytes.
+
+psutil does that, except on Linux, where it would read the same files, and its import would slow down every check.
+"""
 
 import mmap
 import os
 import sys
 from contextlib import suppress
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from dscheck.host.cgroups import cgroup_limits
+
+if TYPE_CHECKING:
+    import psutil
 
 _INTERPRETER_BYTES = 8 << 20
 _BYTES_PER_OBJECT = 128
@@ -14,26 +21,29 @@ _BYTES_PER_OBJECT = 128
 
 def resident_bytes() -> int:
     """Return the physical memory that this process uses now."""
-    return _usage()[0]
+    if sys.platform == "linux":
+        return _usage_on_linux()[0]
+    return int(_own_process().memory_info().rss)
 
 
 def resident_bytes_without_files() -> int:
     """Return `resident_bytes` without mapped files, whose pages the system can reclaim."""
-    return _usage()[1]
-
-
-def _usage() -> tuple[int, int]:
-    """Return the memory in use with and without mapped files."""
+    if sys.platform == "linux":
+        return _usage_on_linux()[1]
     if sys.platform == "win32":
-        from dscheck.host.windows import process_memory
+        usage = _own_process().memory_info()
+        return int(min(usage.rss, usage.vms))  # There, `vms` counts only private memory.
+    return int(_own_process().memory_full_info().uss)
 
-        counters = process_memory()
-        return counters.WorkingSetSize, min(counters.WorkingSetSize, counters.PrivateUsage)
-    if sys.platform == "darwin":
-        from dscheck.host.macos import physical_footprint
 
-        footprint = physical_footprint() or _estimated_heap()
-        return footprint, footprint
+def _own_process() -> "psutil.Process":
+    import psutil
+
+    return psutil.Process()
+
+
+def _usage_on_linux() -> tuple[int, int]:
+    """Return the memory in use with and without mapped files."""
     try:
         _, pages, file_pages, *_ = map(int, Path("/proc/self/statm").read_bytes().split())
     except OSError:
@@ -43,7 +53,7 @@ def _usage() -> tuple[int, int]:
 
 
 def _estimated_heap() -> int:
-    """Estimate the size of Python's heap, for systems that report only the peak.
+    """Estimate the size of Python's heap, for a system without /proc, which reports only the peak.
 
     The peak never falls, so after one large search it would leave no room for the next. The estimate omits the native
     runtime, which counts its own allocations against the limit.
@@ -54,9 +64,7 @@ def _estimated_heap() -> int:
 def peak_resident_bytes() -> int:
     """Return the peak resident set size."""
     if sys.platform == "win32":
-        from dscheck.host.windows import process_memory
-
-        return int(process_memory().PeakWorkingSetSize)
+        return int(_own_process().memory_info().peak_wset)
     if peak := _proc_size("/proc/self/status", b"VmHWM:"):  # On Linux, `getrusage` inherits the parent's peak.
         return peak
     import resource
@@ -68,9 +76,9 @@ def peak_resident_bytes() -> int:
 def physical_bytes() -> int:
     """Return the size of the machine's physical memory."""
     if sys.platform == "win32":
-        from dscheck.host.windows import system_memory
+        import psutil
 
-        return int(system_memory().ullTotalPhys)
+        return int(psutil.virtual_memory().total)
     return _proc_size("/proc/meminfo", b"MemTotal:") or os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE
 
 

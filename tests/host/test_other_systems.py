@@ -1,6 +1,5 @@
 """The branches of the operating-system layer for other systems, with their system calls mocked."""
 
-import ctypes
 import errno
 import sys
 import tempfile
@@ -9,19 +8,19 @@ from types import SimpleNamespace
 
 import pytest
 
-from dscheck.host import files, macos, memory, terminal
+from dscheck.host import files, memory, terminal
 from dscheck.host.interpreter import deep_recursion
 from dscheck.runtime.loading import load_last_used
 
 
-def test_macos_reports_the_footprint(monkeypatch):
-    def proc_pid_rusage(_pid, _flavor, buffer):
-        ctypes.cast(buffer, ctypes.POINTER(ctypes.c_uint64))[9] = 12_345  # ri_phys_footprint is at offset 72
-        return 0
-
-    monkeypatch.setattr(sys, "platform", "darwin")
-    monkeypatch.setattr(macos, "_system_library", lambda: SimpleNamespace(proc_pid_rusage=proc_pid_rusage))
-    assert memory.resident_bytes() == memory.resident_bytes_without_files() == 12_345
+@pytest.mark.parametrize("platform", ["darwin", "win32"])
+def test_psutil_measures_the_same_memory(monkeypatch, platform):
+    psutil = pytest.importorskip("psutil")
+    resident, physical = memory.resident_bytes(), memory.physical_bytes()
+    monkeypatch.setattr(sys, "platform", platform)
+    assert memory.resident_bytes() == pytest.approx(resident, rel=0.1)
+    assert 0 < memory.resident_bytes_without_files() < 1.1 * resident
+    assert memory.physical_bytes() == physical == psutil.virtual_memory().total
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux reads /proc")
