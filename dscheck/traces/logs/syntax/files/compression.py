@@ -1,20 +1,37 @@
-"""Streaming decompression of gzip, bzip2 and xz, which are recognized by their first bytes.
-
-`bz2.open` and `lzma.open` would not do: they silently drop what follows a member, such as the text of `cat a.xz b.log`.
-"""
+"""Streaming decompression of gzip, bzip2 and xz, which are recognized by their first bytes."""
 
 import re
 import zlib
-from collections.abc import Callable, Iterator
-from functools import partial
+from collections.abc import Iterator
+from importlib import import_module
 from itertools import chain
-from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
 
 _MAGIC_LENGTH = 10
-_BZIP2 = rb"BZh[1-9](?:1AY&SY|\x17rE8P\x90)"  # a block, or the end of an empty stream
+_MAGIC_BY_MODULE = {
+    "gzip": rb"\x1f\x8b",
+    "bz2": rb"BZh[1-9](?:1AY&SY|\x17rE8P\x90)",  # a block, or the end of an empty stream
+    "lzma": rb"\xfd7zXZ\0",
+}
+
+
+class _BlockFile:
+    """Blocks as a binary file, which knows whether its reader has reached the end."""
+
+    def __init__(self, blocks: Iterator[bytes]) -> None:
+        self._blocks = blocks
+        self._buffer = bytearray()
+        self.is_at_end = False
+
+    def read(self, size: int) -> bytes:
+        while len(self._buffer) < size and (block := next(self._blocks, b"")):
+            self._buffer += block
+        data = bytes(self._buffer[:size])
+        del self._buffer[:size]
+        self.is_at_end = not data
+        return data
 
 
 def decompressed(name: str, blocks: Iterator[bytes], block_size: int) -> Iterator[bytes]:
@@ -27,49 +44,24 @@ def decompressed(name: str, blocks: Iterator[bytes], block_size: int) -> Iterato
     while len(start) < _MAGIC_LENGTH and (block := next(blocks, None)) is not None:
         start += block
     blocks = chain([start], blocks) if start else blocks
-    try:
-        codec = _codec(start)
-    except ImportError as error:
-        raise TraceError(Place(name, 0), f"cannot be decompressed: {error}", "decompress it first") from None
-    if codec is None:
+    module_name = next((module for module, magic in _MAGIC_BY_MODULE.items() if re.match(magic, start)), None)
+    if module_name is None:
         yield from blocks
         return
-    new_member, damage = codec
-    member = new_member()
+    place = Place(name, 0)
     try:
-        for block in blocks:
-            left = block
-            while left:
-                if member.eof:
-                    left = left.lstrip(b"\0")  # padding after a member
-                    if not left:
-                        break
-                    member = new_member()
-                yield from _output(member, left, block_size)
-                left = member.unused_data
-    except damage as error:
-        raise TraceError(Place(name, 0), f"the compressed data is damaged: {error}") from None
-    if not member.eof:
-        raise TraceError(Place(name, 0), "the compressed data ends in the middle", "was it copied while being written?")
-
-
-def _codec(start: bytes) -> tuple[Callable[[], Any], type[Exception]] | None:
-    """Return the constructor of a decompressor and the error that it raises, or None for plain data."""
-    if start.startswith(b"\x1f\x8b"):
-        return partial(zlib.decompressobj, wbits=31), zlib.error
-    if start.startswith(b"BZh") and re.match(_BZIP2, start):
-        import bz2
-
-        return bz2.BZ2Decompressor, OSError
-    if start.startswith(b"\xfd7zXZ\0"):
-        import lzma
-
-        return lzma.LZMADecompressor, lzma.LZMAError
-    return None
-
-
-def _output(member: Any, data: bytes, block_size: int) -> Iterator[bytes]:
-    """Yield all that some input gives. zlib returns the input that it has not consumed, and the others keep it."""
-    while not member.eof and (plain := member.decompress(data, block_size)):
-        yield plain
-        data = getattr(member, "unconsumed_tail", b"")
+        module = import_module(module_name)
+    except ImportError as error:
+        raise TraceError(place, f"cannot be decompressed: {error}", "decompress it first") from None
+    compressed = _BlockFile(blocks)
+    try:
+        with module.open(compressed) as file:
+            yield from iter(lambda: file.read(block_size), b"")
+    except EOFError:
+        raise TraceError(
+            place, "the compressed data ends in the middle", "was it copied while being written?"
+        ) from None
+    except (OSError, zlib.error, getattr(module, "LZMAError", OSError)) as error:
+        raise TraceError(place, f"the compressed data is damaged: {error}") from None
+    if not compressed.is_at_end:  # `bz2` and `lzma` silently stop at other data, as after `cat a.xz b.log`.
+        raise TraceError(place, "the compressed data is damaged, or is followed by other data")
