@@ -6,7 +6,7 @@ The widths are those of DejaVu Sans, the widest of the fonts that diagrams reque
 from math import fsum
 from unicodedata import combining, east_asian_width
 
-from dscheck.report.text.columns import printable
+from dscheck.report.text.columns import fitted_lines, printable
 
 FONTS = "Helvetica, Arial, 'Liberation Sans', 'DejaVu Sans', sans-serif"
 BOLD = 1.12  # How much wider bold text is.
@@ -38,28 +38,4 @@ def _width(character: str) -> float:
 
 def wrapped(text: str, size: float, width: float) -> list[str]:
     """Wrap text to `width` pixels, breaking at spaces and inside any word that is too wide on its own."""
-    lines: list[str] = []
-    line = ""
-    for word in printable(text).split():
-        joined = f"{line} {word}" if line else word
-        if text_width(joined, size) <= width:
-            line = joined
-            continue
-        *whole, line = _pieces(word, size, width)
-        lines += [*([joined[: -len(word) - 1]] if joined != word else []), *whole]
-    return [*lines, line] if line or not lines else lines
-
-
-def _pieces(word: str, size: float, width: float) -> list[str]:
-    """Split a word into pieces that fit on a line, preferably after punctuation."""
-    pieces = []
-    rest = word
-    while text_width(rest, size) > width and len(rest) > 1:
-        cut = len(rest) - 1
-        while cut > 1 and text_width(rest[:cut], size) > width:
-            cut -= 1
-        near = max(rest.rfind(sign, cut // 2, cut) + 1 for sign in ",.(/_-")
-        cut = near or cut
-        pieces.append(rest[:cut])
-        rest = rest[cut:]
-    return [*pieces, rest]
+    return fitted_lines(text, width, lambda line: text_width(line, size))

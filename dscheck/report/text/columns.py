@@ -4,30 +4,25 @@ Control characters in source text are replaced with visible ones, so they cannot
 text direction.
 """
 
-from collections.abc import Iterable
-from functools import cache
-from unicodedata import category, combining, east_asian_width
+from collections.abc import Callable, Iterable, Iterator
+from unicodedata import category
 
 WIDTH = 100
 """Line width in cells. The CLI lowers it for a narrow terminal before it imports any renderer."""
 MIN_WIDTH = 60
 _TAB = "    "
+_FIRST_COMBINING = "\N{COMBINING GRAVE ACCENT}"
 # ASCII fallbacks for drawing characters, chosen to preserve the width of a diagram.
 IN_ASCII = str.maketrans("╵╷│╴┘┐┤╶└┌├─┴┬┼●▶◀✗≈…◉○┊═╌", "|||-+++-+++-+++*><x~.@o:=-") | {ord("→"): "->"}
 
 
 def display_width(text: str) -> int:
     """Return the width of printable text in terminal cells."""
-    if text.isascii():
+    if text.isascii() or max(text) < _FIRST_COMBINING:  # Most output needs no table, which is slow to import.
         return len(text)
-    return sum(map(_cells, text))
+    from rich.cells import cell_len
 
-
-@cache
-def _cells(character: str) -> int:
-    if combining(character):
-        return 0
-    return 2 if east_asian_width(character) in "WF" else 1
+    return cell_len(text)
 
 
 def printable(text: str) -> str:
@@ -51,12 +46,14 @@ def pad(text: str, width: int) -> str:
     return text + " " * (width - display_width(text))
 
 
-def flow(items: Iterable[str], width: int, separator: str = ", ") -> list[str]:
+def flow(
+    items: Iterable[str], width: float, separator: str = ", ", measure: Callable[[str], float] = display_width
+) -> list[str]:
     """Pack the items into lines of at most `width` cells. An item is never split, even if it is too wide."""
     lines: list[str] = []
     line = ""
     for item in items:
-        if line and display_width(line) + display_width(separator) + display_width(item) > width:
+        if line and measure(line + separator + item) > width:
             lines.append(line + separator.rstrip())
             line = item
         else:
@@ -67,6 +64,22 @@ def flow(items: Iterable[str], width: int, separator: str = ", ") -> list[str]:
 def sentence_lines(text: str, width: int) -> list[str]:
     """Wrap text at spaces into lines of at most `width` cells."""
     return flow(printable(text).split(), width, " ")
+
+
+def fitted_lines(text: str, width: float, measure: Callable[[str], float] = display_width) -> list[str]:
+    """Like `sentence_lines`, but also split a word that is too wide, such as compact JSON. There is always a line."""
+    pieces = (piece for word in printable(text).split() for piece in _pieces(word, width, measure))
+    return flow(pieces, width, " ", measure) or [""]
+
+
+def _pieces(word: str, width: float, measure: Callable[[str], float]) -> Iterator[str]:
+    """Split a word into pieces that fit on a line, preferably after punctuation."""
+    while len(word) > 1 and measure(word) > width:
+        end = next(end for end in range(1, len(word)) if measure(word[: end + 1]) > width)
+        end = max(word.rfind(sign, end // 2, end) + 1 for sign in ",.(/_-") or end
+        yield word[:end]
+        word = word[end:]
+    yield word
 
 
 def beside(left: str, right: str, width: int = WIDTH) -> int:

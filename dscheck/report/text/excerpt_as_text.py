@@ -1,9 +1,8 @@
 """Lays out the excerpt of a rejected run, for the text report and the HTML page."""
 
-import textwrap
 from pathlib import PurePath
 
-from dscheck.report.text.columns import display_width, pad, printable, sentence_lines
+from dscheck.report.text.columns import display_width, fitted_lines, pad, printable
 from dscheck.report.text.style import Style, plain
 from dscheck.report.text.trace_explanations import with_short_places
 from dscheck.traces.finding import ExcerptLine, TraceFinding
@@ -25,9 +24,9 @@ def excerpt_rows(trace: TraceResult, finding: TraceFinding, width: int, style: S
         writer = printable(_writer(line))
         indent = 2 + display_width(place + time + writer)
         room = max(width - indent, _MIN_TEXT_WIDTH)
-        texts = _wrapped(line.text, room)
+        texts = fitted_lines(line.text, room)
         if line.is_quoted and len(texts) > 1:
-            texts = [f"{_wrapped(line.text, room - 2)[0]} …"]
+            texts = [f"{fitted_lines(line.text, room - 2)[0]} …"]
         if remark := _remark(line):
             if display_width(f"{texts[-1]}  {remark}") <= room:
                 texts[-1] += f"  {style('dim', remark)}"
@@ -50,11 +49,6 @@ def _writer(line: ExcerptLine) -> str:
     is_named_by_file = line.writer == PurePath(line.place.file).stem
     is_named_by_text = line.text.startswith(f"{line.writer} ")
     return f"[{line.writer}] " if line.writer and not (is_named_by_file or is_named_by_text) else ""
-
-
-def _wrapped(text: str, width: int) -> list[str]:
-    """Wrap at spaces, and also within a word that is too long, such as compact JSON."""
-    return [part for row in sentence_lines(text, width) for part in textwrap.wrap(row, width)] or [""]
 
 
 def _remark(line: ExcerptLine) -> str:
