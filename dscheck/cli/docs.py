@@ -11,7 +11,6 @@ from dscheck.base.diagnostics import UserError
 from dscheck.base.wording import closest
 from dscheck.cli import manual
 from dscheck.cli.console import with_ascii_fallback, write_stdout
-from dscheck.cli.manual_search import search
 from dscheck.results.verdict import EXIT_MET
 
 _SKILL = Path(__file__).parents[1] / ".agents" / "skills" / "dscheck"
@@ -88,6 +87,8 @@ def _search_results(query: str) -> str:
     word = Path(query).name.lower().removesuffix(".md").replace("_", "-")
     if re.fullmatch(r"ds\d{4}", word):
         raise UserError(f"`{word.upper()}` is an error code, not a page", f"run `dscheck explain {word.upper()}`")
+    from dscheck.cli.manual_search import search  # Printing a page also works in a Python without SQLite.
+
     found, absent_words = search(query)
     if not found:
         similar = closest(word, [page.name for page in manual.pages()])

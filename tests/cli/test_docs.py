@@ -82,7 +82,7 @@ def test_search_finds_a_phrase_in_the_text(capsys):
         ("network partition", "faults#partitions"),
         ("partition of the network", "faults#partitions"),
         ("for loop", "language#the-order-of-a-loop"),
-        ("z3", "real-time#timing-blocks"),
+        ("timing block", "real-time#timing-blocks"),
         ("mutual exclusion", "trace-checks#mutual-exclusion"),
         ("LTL", "liveness#general-formulas"),
         ("weak fairness", "liveness#fairness-rules"),
