@@ -49,7 +49,7 @@ def test_page_is_found_by_name_or_link(name, file, capsys):
 @pytest.mark.parametrize(
     ("name", "remedy"),
     [
-        ("tutoral", "`tutorial`"),
+        ("tutorail", "`tutorial`"),
         ("(unheard-of", "`dscheck docs`"),
         ("", "`dscheck docs`"),
         ("../LICENSE", "help"),

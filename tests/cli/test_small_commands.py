@@ -144,13 +144,10 @@ class TestFormat:
         assert (here / "bad.dsc").read_text() == "protocol X\nconst = \n"
         assert (here / "good.dsc").read_text() != UGLY
 
-    @pytest.mark.parametrize(("name", "content"), [("nosuch.dsc", None), ("latin.dsc", b"protocol X \xe9\n")])
-    def test_a_file_that_cannot_be_read(self, name, content, here, dscheck):
-        if content is not None:
-            (here / name).write_bytes(content)
-        code, _, err = dscheck("format", name)
+    def test_a_file_that_cannot_be_read(self, here, dscheck):
+        code, _, err = dscheck("format", "nosuch.dsc")
         assert code == 2
-        assert f"cannot read {name}" in err
+        assert "cannot read nosuch.dsc" in err
 
 
 class TestShow:
@@ -253,5 +250,6 @@ def test_a_spec_from_windows_is_read_but_its_characters_are_never_rewritten(dsch
     for encoding, code in (("utf-16", 0), ("cp1252", 2)):
         path = tmp_path / f"{encoding}.dsc"
         path.write_bytes(text.encode(encoding))
+        assert dscheck("format", "--check", str(path))[0] == 1
         assert dscheck("format", str(path))[0] == code
         assert "Köln" in path.read_text("cp1252" if code else "utf-8")

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from dscheck.traces.errors import TraceError
@@ -319,6 +319,7 @@ def test_edn_round_trips(of: list[Any], data: st.DataObject) -> None:
 def test_lines_are_independent_of_chunking_and_compression(text: str, cut: int) -> None:
     plain = text.replace("\r\n", "\n") if "\n" in text else text.replace("\r", "\n")
     expected = [line.removeprefix("\ufeff") for line in plain.removesuffix("\n").split("\n")] if text else []
+    assume(text != "\ufeff")  # In UTF-8, that is an empty file.
     in_parts = gzip.compress(text.encode()[:3]) + gzip.compress(text.encode()[3:])
     for whole in (text.encode(), in_parts, *([text.encode("utf-16")] if text else [])):
         blocks = [whole[start : start + cut] for start in range(0, len(whole), cut)]
