@@ -228,7 +228,7 @@ def test_item_has_its_location_and_statistics(specs, pytester):
         (b"protocols X", True),
         (b"# protocol X", True),
         (b"", True),
-        (b"\xff\xfe\x00p", True),
+        ("protocol X\n".encode("utf-32"), True),
     ],
 )
 def test_only_a_file_without_any_trace_of_a_spec_is_excluded(content, expected, tmp_path):
