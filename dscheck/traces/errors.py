@@ -42,6 +42,10 @@ class NothingRecognized(TraceError):
     """A file has records, but none of them is an event."""
 
 
+class UnreadableTime(TraceError):
+    """A field that is stated to be the time holds something else."""
+
+
 def truncated(text: str, width: int = 60) -> str:
     """Cut a text down to a width, and mark the cut."""
     return text if len(text) <= width else text[: width - 1] + "…"

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from dscheck.traces.checks import CONFORMANCE, replicated_log, selects_conformance
 from dscheck.traces.checks.definition import words_of
-from dscheck.traces.errors import TraceError
+from dscheck.traces.errors import TraceError, UnreadableTime
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.events.packed_events import packed
@@ -110,9 +110,14 @@ class Inputs:
         Raises:
             TraceError: the file cannot be read.
         """
-        if self._rules is None:
+        if self._rules is not None:
+            return self._rules.read(file, reading)
+        try:
             return read_traces([file], self._options.format, reading)
-        return self._rules.read(file, reading)
+        except UnreadableTime as error:
+            from dscheck.verification.joining.unneeded_times import read_without_times
+
+            return read_without_times(file, reading, self._options, error)
 
     def with_file_doubts(self, trace: Trace, *, is_trial: bool = False) -> Trace:
         """Allow for the files of a run that are repeated or cannot be read.

@@ -61,3 +61,42 @@ def test_hybrid_clock_that_does_not_parse_leaves_its_messages_open(fields, exit_
     ends = [("a", "send", "b", 114160199336263689), ("b", "receive", "a", 114160199336263682)]
     records = [{"node": node, "event": end, "msg_id": "m", "peer": peer, "hlc": hlc} for node, end, peer, hlc in ends]
     assert dscheck.verify(records, fields=fields).exit_code() == exit_code
+
+
+def stated_times(folder, route, events):
+    """Return a log whose `ts` has no known form, and the options of a route that states that key."""
+    key = "ts" if route in ("log", "jsonl") else "at"
+    records = [{key: "Tuesday 9h15", **event} for event in events]
+    pairs = (" ".join(f"{name}={json.dumps(value)}" for name, value in one.items()) for one in records)
+    (path := folder / "run.log").write_text(
+        "\n".join((*(map(json.dumps, records) if route == "jsonl" else pairs), "")), "utf-8"
+    )
+    (folder / "run.map").write_text("".join(f"{name} = {name}\n" for name in events[0]) + "ts = at\n", "utf-8")
+    return path, {"field": {"fields": {"ts": key}}, "mapping": {"mapping": folder / "run.map"}}.get(route, {})
+
+
+STATED_TIMES = {
+    "two terms": ([{"node": "a", "role": "leader", "term": 1}, {"node": "b", "role": "leader", "term": 2}], 0),
+    "one term": ([{"node": "a", "role": "leader", "term": 1}, {"node": "b", "role": "leader", "term": 1}], 1),
+    "no term": ([{"node": "a", "role": "leader", "lc": 1}, {"node": "b", "role": "leader", "lc": 1}], 2),
+    "holds": ([{"node": "a", "hold": True, "lc": 1}, {"node": "a", "hold": False, "lc": 2}], 2),
+    "fenced writes": ([{"node": "a", "action": "@fenced", "token": token} for token in (1, 2)], 2),
+    "nothing to check": ([{"node": "a", "action": "works"}], 2),
+}
+
+
+@pytest.mark.parametrize("route", ["log", "jsonl", "field", "mapping"])
+@pytest.mark.parametrize(("events", "exit_code"), STATED_TIMES.values(), ids=STATED_TIMES)
+def test_stated_time_that_cannot_be_read_is_an_error_only_if_a_check_needs_it(events, exit_code, route, tmp_path):
+    path, options = stated_times(tmp_path, route, events)
+    assert dscheck.verify(path, **options).exit_code() == exit_code
+
+
+@pytest.mark.parametrize("exact", [False, True])
+def test_mode_of_own_fields_is_read_unless_a_field_says_otherwise(exact, tmp_path):
+    holds = [{"node": node, "lock": "L", "hold": hold, "mode": "read"} for hold in (True, False) for node in "ab"]
+    lines = (json.dumps({"ts": at, **one}) + "\n" for at, one in enumerate(holds))
+    (path := tmp_path / "run.jsonl").write_text("".join(lines), "utf-8")
+    (result,) = dscheck.verify(path, exact=exact).traces
+    assert (result.outcome, [note for note in result.notes if "`mode`" in note]) == ("unknown", [])
+    assert dscheck.verify(path, exact=exact, fields={"mode": "null"}).outcome == "rejected"

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from dscheck.traces.events.event import CRASH
 from dscheck.traces.events.packed_events import LOGGED_KEYS
+from dscheck.traces.events.stated_meanings import OTHER_CAPTURES
 from dscheck.traces.logs.meaning.vocabulary import STATED_NAMES, Meaning, plain_name, rank_of_key, unit_of_key
 from dscheck.traces.logs.plain.leaders import rules_of_reports
 from dscheck.traces.logs.plain.recognition import Recognition
@@ -31,7 +32,8 @@ def declarations_of(recognition: Recognition) -> list[Declaration]:
     has_names = bool(recognition.new_topics)
     if recognition.own_columns or not has_names:
         found.append(DETECTS)
-    stated = {field: source for field, source in recognition.survey.stated.fields.items() if field in FIELDS}
+    own = FIELDS if has_names else (*FIELDS, *OTHER_CAPTURES)  # A topic has its own rules for a capture.
+    stated = {field: source for field, source in recognition.survey.stated.fields.items() if field in own}
     if has_names:
         found += _of_records(recognition)
         found += _of_events(recognition)

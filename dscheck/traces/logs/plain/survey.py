@@ -22,7 +22,6 @@ from dscheck.traces.logs.plain.records import Record
 from dscheck.traces.logs.syntax.fields import PLACEHOLDERS, typed
 from dscheck.traces.logs.syntax.message_ids import is_float_id
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST, TEXT
-from dscheck.traces.logs.syntax.times.timestamps import NO_DEFAULTS, TimeDefaults
 
 MAX_LISTED = 30
 # What means "no value" in each field. A lock may well be called `-1` or `NA`.
@@ -40,7 +39,6 @@ class Stated:
         checks: the checks that were asked for, for whose topics weak names count too.
         is_one_run: all files belong to one run.
         may_holds_overlap: the names of a lock's events are not looked up.
-        times: the zone, year and unit of timestamps that omit them.
     """
 
     fields: Mapping[str, str]
@@ -48,7 +46,6 @@ class Stated:
     checks: Collection[str]
     is_one_run: bool = False
     may_holds_overlap: bool = False
-    times: TimeDefaults = NO_DEFAULTS
 
 
 class Column(NamedTuple):

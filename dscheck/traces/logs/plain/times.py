@@ -8,8 +8,7 @@ from dscheck.traces.logs.meaning.detection.log_fields import resembles_time
 from dscheck.traces.logs.meaning.vocabulary import word_set, words_in
 from dscheck.traces.logs.plain.survey import Column, Survey
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE
-from dscheck.traces.logs.syntax.times.timestamp_parser import TimestampParser
-from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults, TimestampError, parse_time
+from dscheck.traces.logs.syntax.times.timestamps import parse_time
 
 _TIME_WORDS = word_set("time timestamp ts date epoch unix millis micros nanos now utc")
 _DECIMAL_COMMA = lazy_pattern(r"\d+,\d+")  # as a German spreadsheet saves 1.5
@@ -67,17 +66,6 @@ def time_column(survey: Survey, rows: list[int], clocks: list[Column]) -> Column
     usable = usable or _dates_under_several_keys(survey, columns, rows)
     usable = usable or [column for column in survey.columns.values() if _dates_every_record(survey, column)][:1]
     return min(usable, key=lambda one: (counts_ticks(one), len(one.values) < len(survey.records)), default=None)
-
-
-def is_readable(column: Column, defaults: TimeDefaults) -> bool:
-    """Return whether the readers accept all values of a column as times."""
-    parser = TimestampParser(None, defaults)
-    try:
-        for value in column.values.values():
-            parser.parse(value)
-    except TimestampError:
-        return False
-    return True
 
 
 def has_dates(column: Column) -> bool:

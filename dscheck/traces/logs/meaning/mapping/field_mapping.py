@@ -24,6 +24,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import ENTRY, REPORTED_LEADER, OrderKind, Place, TraceHeader
 from dscheck.traces.events.header_fields import REPLICATED_LOG, header_with_field
 from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.events.stated_meanings import OTHER_CAPTURES
 from dscheck.traces.events.tagged_values import decoded_if_valid
 from dscheck.traces.logs.meaning.detection.log_fields import EVENT_FIELDS, Mapped
 from dscheck.traces.logs.meaning.mapping.expressions import (
@@ -225,6 +226,11 @@ class FieldMapping:
         return frozenset(rule.name for rule in self.rules)
 
     @cached_property
+    def _captures(self) -> frozenset[str]:
+        """Those of the `names` that the default reading keeps among the other fields, such as `entry` and `mode`."""
+        return self.names.intersection(OTHER_CAPTURES)
+
+    @cached_property
     def replaced(self) -> frozenset[str]:
         """The fields that no event takes from the default reading."""
         return frozenset(rule.name for rule in self.rules if rule.kind is None)
@@ -298,8 +304,8 @@ class FieldMapping:
         if not self.rules:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.replaced} if defaults else {}
-        if ENTRY in self.names and ENTRY in native.get("other", ()):  # The log's own key means something else.
-            native["other"] = {name: value for name, value in native["other"].items() if name != ENTRY}
+        if not self._captures.isdisjoint(native.get("other", ())):  # The log's own key means something else.
+            native["other"] = {name: value for name, value in native["other"].items() if name not in self._captures}
         if "call" in defaults:
             for name in ("call", "f"):
                 if type(of.get(name)) is Mapped:  # Text from `add_mapped_context`; the rule below gives it its type.

@@ -1,6 +1,7 @@
 """Parses mapping files, and selects the mapping that the reading options name."""
 
 import re
+from collections.abc import Mapping
 from dataclasses import replace
 from functools import lru_cache
 from textwrap import dedent
@@ -51,6 +52,7 @@ _SETTINGS = {  # with their permitted values; empty for free text
 _TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit", "time_format": "layout"}
 _PARTS_OF_LINE = ("level", "text")
 _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")  # `node = event.nid`
+_RULE_OF_TIME = re.compile(r"^( *(?:\w+\.)?ts *=).*", re.MULTILINE)
 _NAME = re.compile(r"[\w-]+")  # the name of a shipped mapping, as opposed to the text of a mapping file
 
 
@@ -93,8 +95,23 @@ def with_entry_rule(options: ReadOptions) -> ReadOptions:
     mapping = shared_mapping_of(options)
     if ENTRY in mapping.names or not mapping.is_partial:
         return options
-    lines = (*_dedented(options.mapping or ""), f"{ENTRY} = {ENTRY}")
+    return with_rules(options, {ENTRY: ENTRY})
+
+
+def with_rules(options: ReadOptions, sources: Mapping[str, str]) -> ReadOptions:
+    """Add a rule for each of some fields to the mapping. One that leaves the other fields to detection still does."""
+    text = named_mapping_text(options.mapping) if options.mapping in mapping_names() else options.mapping
+    lines = [*(_dedented(text) if text else ()), *(f"{field} = {source}" for field, source in sources.items())]
+    if shared_mapping_of(options).is_partial:
+        lines.append("unmapped = detect")
     return replace(options, mapping="\n".join(lines))
+
+
+def without_times(options: ReadOptions) -> ReadOptions:
+    """Let the mapping give no event a time."""
+    if options.mapping is not None:
+        options = replace(options, mapping=_RULE_OF_TIME.sub(r"\1 null", options.mapping))
+    return with_rules(options, {"ts": "null"})
 
 
 def skips_unmatched(options: ReadOptions) -> bool:

@@ -36,7 +36,7 @@ from dscheck.traces.errors import (
 )
 from dscheck.traces.events.event import Event, Fact, FileOrigins, Place, QuietSource, Trace, TraceHeader
 from dscheck.traces.events.header_fields import header_of, header_with_field, omitted_node_notes
-from dscheck.traces.events.packed_events import kinds_of, nodes_in
+from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in
 from dscheck.traces.logs.meaning.advice import mapping_advice, with_samples
 from dscheck.traces.logs.meaning.detection.node_keys import SHARED_KEYS
 from dscheck.traces.logs.meaning.mapping.counted_messages import with_recounted_messages
@@ -269,7 +269,7 @@ class MappedReader:
             builder.unknown.pop("timestamp", None)
         has_messages = kinds_of(events, ("send", "recv")).any()
         return (
-            *builder.unread(() if has_messages else ("message",)),
+            *builder.unread(() if has_messages else ("message",), has_holds=bool(marks_of(events, "holds").any())),
             *mapping_notes(self.mapping, (*self._sampled_keys(), *self._context.groups)),
         )
 

@@ -17,7 +17,7 @@ from typing import Any, Literal
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.account import about_times
-from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.errors import UnreadableTime, shortened
 from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.syntax.times.fractions import FractionRecorder
@@ -116,13 +116,13 @@ class TimestampParser:
         """Parse the timestamp in the field `name` of a record.
 
         Raises:
-            TraceError: it is invalid or ambiguous.
+            UnreadableTime: it is invalid or ambiguous.
         """
         try:
             time = self.parse(value, node)
         except TimestampError as error:
             what, remedy = error.args
-            raise TraceError(place, f"`{name}` holds {shortened(str(value))}, {what}", remedy) from None
+            raise UnreadableTime(place, f"`{name}` holds {shortened(str(value))}, {what}", remedy) from None
         self._record_fraction(value, place, "")
         return time
 
