@@ -16,7 +16,6 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from textwrap import dedent
 
 from dscheck.base.diagnostics import SpecError
 from dscheck.traces.checks import single_leader
@@ -26,8 +25,7 @@ from dscheck.traces.events.stated_meanings import FIELDS_OF_CAPTURES
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.detection.log_fields import EVENT_FIELDS
-from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
-from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names, named_mapping_text
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of, with_rules
 from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.sentences.lines import form_of
 from dscheck.traces.logs.sentences.words import meaning_named
@@ -158,12 +156,7 @@ def _with_mapped_fields(options: VerifyOptions) -> VerifyOptions:
     sources = {renamed.get(name, name): source for name, source in options.fields.items()}
     if repeated := sorted(sources.keys() & given.names):
         raise WrongQuestion(f"--field and --mapping both state `{repeated[0]}`", "keep one of them")
-    text = named_mapping_text(reading.mapping) if reading.mapping in mapping_names() else reading.mapping
-    lines = [dedent(text)] if text else []
-    lines += (f"{name} = {source}" for name, source in sources.items())
-    mapped = replace(reading, mapping="\n".join(lines), mapping_file=reading.mapping_file if text else "--field")
-    if given.is_partial and not shared_mapping_of(mapped).is_partial:
-        mapped = replace(mapped, mapping=f"{mapped.mapping}\nunmapped = detect")
+    mapped = with_rules(reading if reading.mapping else replace(reading, mapping_file="--field"), sources)
     return replace(options, reading=mapped, fields={})
 
 

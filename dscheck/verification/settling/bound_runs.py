@@ -18,8 +18,7 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic
 from dscheck.traces.logs.meaning.detection.log_fields import TEXT_KEYS
 from dscheck.traces.logs.meaning.mapping.mapping_notes import is_about_a_rule
-from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
-from dscheck.traces.logs.plain.declarations import DETECTS
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_rules
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.times import never_falls
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
@@ -28,7 +27,7 @@ from dscheck.traces.logs.syntax.files.sources import MatchedFile, NamedText, ori
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.plain import finer_nodes
-from dscheck.verification.binding.plain.alternatives import Alternatives
+from dscheck.verification.binding.plain.alternatives import Alternatives, remedy_of
 from dscheck.verification.binding.plain.binding import Binding, containers_of
 from dscheck.verification.binding.plain.guesses import guesses_about
 from dscheck.verification.binding.plain.suggestions import Suggestion, with_suggestion
@@ -125,6 +124,8 @@ class BoundRun:
         statement = next(filter(None, statements), None)
         if result.outcome is TraceOutcome.UNKNOWN and statement and self._has_fields:
             return with_suggestion(result, statement, binding.files, binding.options)
+        if result.outcome is TraceOutcome.UNKNOWN and statement and statement.fields.keys() - {"node"}:
+            return replace(result, advice=remedy_of(statement))
         return result
 
     def _with_assumed_order(self, finding: TraceFinding) -> TraceFinding:
@@ -139,17 +140,10 @@ class BoundRun:
 
     def finer_nodes(self, finding: TraceFinding) -> Iterator[Alternative[Recheck]]:
         """Yield the alternatives in which a further key divides the nodes, unless an option states those."""
-        options = self._binding.options
-        if "node" not in options.fields and "node" not in mapping_of(options.reading).fields:
-            alternatives = finer_nodes.alternatives(
-                finding,
-                self._run.trace,
-                self._binding,
-                self._trace_under,
-                reads_names=self._reads_names,
-                has_fields=self._has_fields,
-            )
-            yield from self._with_rechecks(alternatives)
+        alternatives = finer_nodes.alternatives(
+            finding, self._run.trace, self._binding, self._trace_under, reads_names=self._reads_names
+        )
+        return self._with_rechecks(alternatives)
 
     def guesses(self, finding: TraceFinding) -> Iterator[Guess[Recheck]]:
         """Yield the other guesses of the binding on which a finding rests."""
@@ -177,7 +171,8 @@ class BoundRun:
             return self._binding.recognition.topic(finding.check)
         has_signs = self._run.context.binding is not None or finding.check == CLOCKS
         is_open = finding.outcome is TraceOutcome.REJECTED or (has_signs and finding.outcome in VERDICTS)
-        if not (self._has_fields and is_open and finding.check in (LOCKS, LEADERS, CLOCKS)):
+        defines_events = self._binding.options.rules is not None or self._binding.options.spec is not None
+        if defines_events or not (is_open and finding.check in (LOCKS, LEADERS, CLOCKS)):
             return None
         try:
             self._binding = self._binding.with_records({witness.place for witness in finding.core})
@@ -199,12 +194,7 @@ class BoundRun:
         """Return the options that the readers and the checks get if the user follows a suggestion."""
         if not self._has_fields:
             given = self._binding.options
-            lines = [f"{field} = {source}" for field, source in suggestion.fields.items()]
-            if given.rules is None and mapping_of(given.reading).is_partial:  # It must remain so with `node`.
-                lines.append(str(DETECTS))
-            return replace(
-                given, reading=replace(given.reading, mapping="\n".join((given.reading.mapping or "", *lines)))
-            )
+            return replace(given, reading=with_rules(given.reading, suggestion.fields))
         options = self._binding.under(suggestion).applied
         return (
             replace(options, reading=replace(options.reading, order="per-node")) if suggestion is _BY_NODE else options

@@ -8,13 +8,24 @@ from itertools import islice, product, starmap
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.errors import TraceError, no_event
+from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.stated_meanings import CHECKED_MEANINGS
+from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.plain.clocks import BOUNDS
 from dscheck.traces.logs.plain.declarations import mapping_text
 from dscheck.traces.logs.plain.recognition import Recognition, recognize
-from dscheck.traces.logs.plain.records import SAMPLE, Record, container_of, is_of_known_system, records_at, records_of
+from dscheck.traces.logs.plain.records import (
+    SAMPLE,
+    Record,
+    as_mapped,
+    container_of,
+    is_of_known_system,
+    records_at,
+    records_of,
+)
 from dscheck.traces.logs.plain.signs import FIRST_RECORDS
 from dscheck.traces.logs.plain.survey import Stated
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
@@ -125,13 +136,27 @@ class Binding:
         """The same with every record, which is slow for a long file."""
         return self.recognition if self.has_all_records else self._recognized(self._records(only_sample=False))
 
+    @cached_property
+    def mapping(self) -> FieldMapping:
+        """The user's own mapping, which may be empty."""
+        return mapping_of(self.options.reading)
+
+    def states(self, field: str) -> bool:
+        """Return whether `--field` or the user's mapping says where a field comes from."""
+        return field in self.options.fields or field in self.mapping.names
+
     def _recognized(self, records: Sequence[Record]) -> Recognition:
+        fields = self.options.fields
+        if not self.mapping.is_partial:  # It reads no id or clock without a rule, whatever recognition would find.
+            fields = {field: "null" for field in ("msg", *CLOCK_FIELDS) if not self.states(field)}
+        if self.mapping.rules:
+            records = [as_mapped(record, self.mapping) for record in records if self.mapping.keeps(record.logged)]
         containers = set(self.containers.values())
         reading = self.options.reading
         is_one_run = bool(reading.merge or reading.run.presumes_one_run)
         checks = self.options.checks or ((BOUNDS,) if self._bounds_stated_messages() else ())
         words = stated_words(self.options)
-        stated = Stated(self.options.fields, words, checks, is_one_run, self._may_holds_overlap())
+        stated = Stated(fields, words, checks, is_one_run, self._may_holds_overlap())
         return recognize(records, "json" if "json" in containers else min(containers), stated)
 
     def _bounds_stated_messages(self) -> bool:

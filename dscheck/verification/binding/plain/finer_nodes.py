@@ -37,6 +37,7 @@ from dscheck.verification.binding.plain.alternatives import Alternatives, checke
 from dscheck.verification.binding.plain.binding import Binding
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.binding.plain.unread_keys import may_be_name
+from dscheck.verification.inputs.validation import allows_recognition
 
 MAX_PLACES = 200  # whose records are read for evidence
 _FIRST_EVENTS = 20
@@ -73,16 +74,17 @@ def alternatives(
     read: Callable[[Suggestion], Trace | None],
     *,
     reads_names: bool,
-    has_fields: bool,
 ) -> Alternatives:
     """Yield a reading for each key that may divide the nodes of a finding.
 
     Args:
         read: reads the run under further options.
         reads_names: its events were recognized by their names.
-        has_fields: `--field` can state an answer. Otherwise only a mapping file can.
     """
-    if not (events := telling_events(finding, trace, binding.options)):
+    has_fields = allows_recognition(binding.options)  # Otherwise only a mapping file can state the node.
+    # A mapping of all fields must have a rule for the node, which therefore does not say that the node is one process.
+    is_required = not binding.mapping.is_partial and finding.outcome is TraceOutcome.ACCEPTED
+    if (binding.states("node") and not is_required) or not (events := telling_events(finding, trace, binding.options)):
         return
     check = LOCKS if finding.check == LOCKS and not is_of_rule(finding) else ""
     is_rejected = finding.outcome is TraceOutcome.REJECTED
@@ -122,7 +124,11 @@ def alternatives(
             has_repeats = len(column.names_at(column.values)) < len(column.values)
             is_likely = (is_of_host and not has_repeats) or resumes_a_term(trace)
         problem = f"Records that differ in `{key}` are taken for those of one node."
-        if is_likely:
+        if is_required:
+            remedy = f"If they are different nodes, write `node = {finer.fields['node']}` in the mapping file."
+            remedy += f" If they are one, pass --assume {DoubtName.SHARED_NODE.text}."
+            yield checked(problem, finer, remedy, name=DoubtName.SHARED_NODE)
+        elif is_likely:
             yield checked(problem, finer, remedy, must_decide=is_rejected, is_stricter=True)
         else:  # A leader that repeats its role may log a peer, or a worker of its pool.
             both = f"{remedy_of(finer)} {remedy}" if has_fields else remedy
@@ -152,7 +158,7 @@ def _as_group(
     """Yield the reading in which a key names the group. Without it, a node that resigns from one resigns from all."""
     is_named = any(claim.term is not None or claim.name != str(None) for own in stretches for _, claim in own)
     is_of_writer = _name_of(column) in _OF_PROCESSES | _OF_THREADS | _OF_PLACES
-    is_stated = "group" in binding.options.fields
+    is_stated = binding.states("group")
     if may_be_name(column) and not (is_named or is_of_writer or is_stated or overlap is Overlapping.CROSSED):
         problem = f"`{column.source}` was not read, and may name the group from which a leader resigns."
         groups = Suggestion(f"each `{column.source}` has its own leader", fields={"group": column.source})

@@ -56,7 +56,7 @@ def guesses_about(topic: Topic, binding: Binding) -> Iterator[Guess[Suggestion]]
         outcomes = row.outcomes
         if topic.is_native and row.alternatives not in _OPEN_IN_OWN_FIELDS:
             outcomes = [outcome for outcome in outcomes if outcome is not TraceOutcome.REJECTED]
-        if topic.check in row.checks:
+        if topic.check in row.checks and not (binding.options.reading.mapping and row.alternatives in _ONLY_UNMAPPED):
             yield Guess(row.topic, row.kind, partial(row.alternatives, topic, binding), outcomes)
 
 
@@ -64,7 +64,7 @@ def guesses_about(topic: Topic, binding: Binding) -> Iterator[Guess[Suggestion]]
 
 
 def _semaphore(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
-    if "permits" in finding.data:  # It was checked as one.
+    if "permits" in finding.data or binding.states("permits"):
         return
     counts = [column for column in binding.recognition.survey.candidates("permits") if column.names_at(topic.rows)]
     if topic.sources.get("permits") or not counts or counts[0].names_at(topic.rows) <= {"0", "1", "True", "False"}:
@@ -271,7 +271,7 @@ def _ending_unbegun(recognition: Recognition, topic: Topic, rows: Collection[int
 
 def _success_after_waiting(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """In `lock_acquired result=contended`, the status was taken for a failure, but may only say that it took time."""
-    if topic.events is None or "success" in binding.options.fields:
+    if topic.events is None or binding.states("success"):
         return
     done = {value: name for value, name in topic.events.names.items() if name.form is not Form.COMMAND}
     acquires = Events(topic.events.column, done).rows(Meaning.ACQUIRE)
@@ -384,3 +384,5 @@ _OPEN_IN_OWN_FIELDS = (
     unread_keys.unreadable_term,
     unread_keys.term_in_a_text,
 )
+# A mapping file states what each name means, and has no field for a time limit.
+_ONLY_UNMAPPED = (_unread_messages, _dropped_beginning, _unread_beginning, _expiry)

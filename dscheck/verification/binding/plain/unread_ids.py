@@ -50,7 +50,7 @@ def unread_id(_: Topic, binding: Binding, finding: TraceFinding) -> Alternatives
     """Yield the ways to pair the messages. Only one that gives each receive its send can excuse a violation."""
     is_accepted = finding.outcome is TraceOutcome.ACCEPTED
     depends_on_pairs = finding.counts.get(UNPAIRED_RECEIVES) and (is_accepted or finding.kind in _OF_PAIRING)
-    if not (depends_on_pairs or has_unmatched_receives(finding)) or "msg" in binding.options.fields:
+    if not (depends_on_pairs or has_unmatched_receives(finding)) or binding.states("msg"):
         return
     if not _Messages(binding.recognition).has_varying_key():  # This spares most long logs a second reading.
         return

@@ -147,7 +147,7 @@ def _alone_and_together(columns: list[Column]) -> list[list[Column]]:
 def unnamed_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """Try each unread key that is equal within each hold as the name of the lock, a part of it, or its namespace."""
     recognition = binding.recognition
-    if "lock" in binding.options.fields:
+    if binding.states("lock"):
         return
     acquires = sorted(topic.beginnings)
     releases = [row for row in topic.rows if row not in topic.beginnings]
@@ -178,7 +178,7 @@ def unnamed_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
 
 def unclear_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """The key that is read as the name of the lock may be none, and the value `-` may be a name."""
-    if "lock" in binding.options.fields:
+    if binding.states("lock"):
         return
     for column in topic.sources["lock"]:
         as_logged = Suggestion(f"each value of `{column.source}` is a lock of its own", fields={"lock": column.source})
@@ -202,7 +202,7 @@ def unclear_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
 
 def unread_mode(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """Try each key with the values of a mode, such as `flock=LOCK_SH`, as the one that marks shared holds."""
-    if "mode" in binding.options.fields or topic.sources.get("mode"):
+    if binding.states("mode") or topic.sources.get("mode"):
         return
     events = topic.events.column if topic.events else None
     for column in binding.recognition.survey.logged:
@@ -215,7 +215,7 @@ def unread_mode(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives
 
 def only_shared_holds(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """If a key makes every hold shared, nothing is left to compare. `mode=r` may be how the holder opens a file."""
-    if "mode" in binding.options.fields:
+    if binding.states("mode"):
         return
     for column in topic.sources.get("mode", ()):
         modes = set(map(plain_name, column.names_at(topic.beginnings)))
@@ -248,7 +248,7 @@ def _listed(columns: list[Column]) -> str:
 def unnamed_group(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """Try each unread key of the leaders as the name of the leader, as the term, or as their group."""
     recognition = binding.recognition
-    if "group" in binding.options.fields:
+    if binding.states("group"):
         return
     nodes = recognition.nodes.names
     rows = sorted(topic.beginnings)
@@ -277,7 +277,7 @@ def unnamed_group(topic: Topic, binding: Binding, finding: TraceFinding) -> Alte
 
 def unreadable_term(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """A key for the term whose values are neither numbers nor compounds may still tell the terms apart."""
-    if topic.sources["term"] or "term" in binding.options.fields:
+    if topic.sources["term"] or binding.states("term"):
         return
     for key in binding.recognition.survey.candidates("term"):
         if values := key.names_at(topic.beginnings):
@@ -288,7 +288,7 @@ def unreadable_term(topic: Topic, binding: Binding, _: TraceFinding) -> Alternat
 
 def term_in_a_text(_: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
     """In `vote denied by b, its term=0`, the term is part of a sentence without a role, and may be another node's."""
-    if "term" in binding.options.fields:
+    if binding.states("term"):
         return
     cited = {witness.place for witness in finding.core}
     recognition = binding.recognition
@@ -342,7 +342,7 @@ def holder_at_replicas(__: Topic, binding: Binding, _: TraceFinding) -> Alternat
     """Try a client alone as the holder, since each replica of a lock service may log the same hold."""
     parts = binding.recognition.nodes.columns
     clients = [column for column in parts[1:] if _words(column) & {"client", "owner", "holder", "requester"}]
-    if not clients or "node" in binding.options.fields:
+    if not clients or binding.states("node"):
         return
     alone = Suggestion(f"`{clients[0].source}` alone names the holder", fields={"node": clients[0].source})
     as_read = Suggestion("it is another holder at each node", fields={"node": joined(parts)})
@@ -416,7 +416,7 @@ def _possible_times(binding: Binding, finding: TraceFinding) -> list[Column]:
     """Return the keys that have no role yet, if a finding rests on an order of the lines that nobody has stated."""
     recognition = binding.recognition
     is_by_lines = recognition.is_ordered_by_lines or (recognition.time is None and finding.cause is Cause.ORDER)
-    is_stated = binding.options.reading.order is not None or "ts" in binding.options.fields
+    is_stated = binding.options.reading.order is not None or binding.states("ts")
     if finding.counts.get("terms") or not is_by_lines or is_stated:
         return []
     taken = [*recognition.nodes.columns, *filter(None, [recognition.time])]
@@ -440,7 +440,7 @@ def ticks_against_dates(topic: Topic, binding: Binding, finding: TraceFinding) -
     """Small integers beside a logger's dates may be the time of a simulation, if they order the events differently."""
     recognition = binding.recognition
     dates = recognition.time
-    if dates is None or counts_ticks(dates) or finding.counts.get("terms") or "ts" in binding.options.fields:
+    if dates is None or counts_ticks(dates) or finding.counts.get("terms") or binding.states("ts"):
         return
     clocks = [column for one in recognition.topics for column in one.sources.get("lc", ())]
     for key in recognition.survey.candidates("ts"):
@@ -465,7 +465,7 @@ def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
     rows = topic.events.rows()
     for named in CLOCK_FIELDS:
         for key in recognition.survey.candidates(named):
-            if named not in binding.options.fields and (values := key.names_at(rows)):
+            if not binding.states(named) and (values := key.names_at(rows)):
                 problem = f"`{key.source}` is named like a clock, but {shortened(min(values))} cannot be read as one."
                 no_clock = Suggestion(f"`{key.source}` is no logical clock", fields={named: "null"})
                 yield unchecked(
@@ -474,7 +474,7 @@ def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
                     'Log a clock as a number, a vector such as {"a": 1}, or a pair such as [1040, 0].',
                 )
     entries = [key for key in recognition.survey.logged if _ENTRY_OF_A_VECTOR.fullmatch(key.key) and key.covers(rows)]
-    if len(entries) > 1 and "vc" not in binding.options.fields:
+    if len(entries) > 1 and not binding.states("vc"):
         problem = f"`{entries[0].source}` and `{entries[1].source}` may be entries of a vector clock."
         no_clock = Suggestion("they are no logical clock", fields={"vc": "null"})
         yield unchecked(problem, no_clock, "Otherwise end each such key with the name of its node.")
@@ -485,7 +485,7 @@ def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
             continue
         vectors = [vector_of(value) for value in key.values.values()]
         field = "vc" if all(vectors) else "lc"
-        if field in binding.options.fields or not key.covers(rows) or (field == "lc" and not counts_ticks(key)):
+        if binding.states(field) or not key.covers(rows) or (field == "lc" and not counts_ticks(key)):
             continue
         is_named = _NAMED_AS_A_CLOCK[field].search(key.key) is not None
         is_of_nodes = field == "vc" and ("vector" in _words(key) or _has_own_entries(vectors, key, nodes))

@@ -39,7 +39,7 @@ def unread_scope(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
     unread = [column for column in binding.recognition.survey.logged if column not in read]
     varying = [column for column in unread if column.covers(topic.rows) and len(column.names_at(topic.rows)) > 1]
     for field, columns in topic.sources.items():
-        if columns or field not in _LIKELY_WORDS or field in binding.options.fields:
+        if columns or field not in _LIKELY_WORDS or binding.states(field):
             continue
         for column in varying:
             if rank_of_key(column.key, field) is not None or _LIKELY_WORDS[field].intersection(words_in(column.key)):
@@ -85,7 +85,7 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
 def unread_snapshot_index(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """Try a key of the recoveries, such as `last_index`, as the index after which a replica must go on."""
     survey = binding.recognition.survey
-    if "index" in binding.options.fields or not topic.sources["index"]:
+    if binding.states("index") or not topic.sources["index"]:
         return
     for recoveries in survey.events_of(Meaning.RECOVER):
         if STATED_NAMES[Meaning.RECOVER] in recoveries.names:  # The doubts about a template suggest a capture.

@@ -101,10 +101,11 @@ def with_entry_rule(options: ReadOptions) -> ReadOptions:
 def with_rules(options: ReadOptions, sources: Mapping[str, str]) -> ReadOptions:
     """Add a rule for each of some fields to the mapping. One that leaves the other fields to detection still does."""
     text = named_mapping_text(options.mapping) if options.mapping in mapping_names() else options.mapping
-    lines = [*(_dedented(text) if text else ()), *(f"{field} = {source}" for field, source in sources.items())]
-    if shared_mapping_of(options).is_partial:
-        lines.append("unmapped = detect")
-    return replace(options, mapping="\n".join(lines))
+    rules = (f"{'recv.msg' if field == 'recv_msg' else field} = {source}" for field, source in sources.items())
+    longer = replace(options, mapping="\n".join((*(_dedented(text) if text else ()), *rules)))
+    if shared_mapping_of(options).is_partial and not shared_mapping_of(longer).is_partial:
+        return replace(longer, mapping=f"{longer.mapping}\nunmapped = detect")
+    return longer
 
 
 def without_times(options: ReadOptions) -> ReadOptions:
