@@ -17,7 +17,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.stated_meanings import RECOVER
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
+from dscheck.traces.guesses import Alternative
 from dscheck.traces.logs.meaning.snapshot_labels import STATE_TRANSFER
 from dscheck.traces.logs.syntax.files.sources import can_read_again, lines_at, open_source, original_of
 from dscheck.verification.deciding.cases import Case
@@ -40,14 +40,9 @@ def with_doubt_of_withdrawal(acceptance: TraceFinding, case: Case) -> TraceFindi
     return acceptance
 
 
-def unless_snapshot_follows(rejection: TraceFinding, case: Case) -> TraceFinding:
-    """Withhold a skip after a snapshot, if a later recovery without an index may be a further snapshot."""
-    later = [one.place for one in rejection.events[3:]] if RECOVERED_INDEX in rejection.data else []
-    guess = Guess(GuessTopic.EVENT, FindingKind.MISSING_FIELD, lambda _: _later_snapshots(later, case))
-    return settle(rejection, [guess], case.repeat).finding
-
-
-def _later_snapshots(recoveries: Collection[Place], case: Case) -> Iterator[Alternative[Trace]]:
+def later_snapshots(rejection: TraceFinding, case: Case) -> Iterator[Alternative[Trace]]:
+    """Doubt a skip after a snapshot, if a later recovery without an index may be a further snapshot."""
+    recoveries = [one.place for one in rejection.events[3:]] if RECOVERED_INDEX in rejection.data else []
     for place, text in _texts_at(recoveries, case).items():
         if _TRANSFER.search(text):
             problem = f"The recovery at {place} has no index, but may load a later snapshot."

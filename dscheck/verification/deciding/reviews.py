@@ -43,7 +43,7 @@ from dscheck.verification.deciding import cases, run_cases
 from dscheck.verification.deciding.cases import Case, Check
 from dscheck.verification.deciding.delimited_runs import among_parallel_tests
 from dscheck.verification.deciding.false_order import reordering_pipes, unless_order_is_false
-from dscheck.verification.deciding.recovery_lines import unless_snapshot_follows, with_doubt_of_withdrawal
+from dscheck.verification.deciding.recovery_lines import later_snapshots, with_doubt_of_withdrawal
 from dscheck.verification.deciding.run_cases import RunCase
 from dscheck.verification.deciding.unexamined_options import (
     unless_end_is_unexamined,
@@ -160,7 +160,9 @@ OF_THE_CHECKS: Table[Case] = (
     Review("pipes", EXCLUSION, REJECTED, _PIPES),
     # A recovery that withdraws a decision may be a snapshot, and so may one without an index.
     Review("withdrawals", (agreement.CHECK,), ACCEPTED, with_doubt_of_withdrawal),
-    Review("later snapshots", REPLICAS, REJECTED, unless_snapshot_follows),
+    Review(
+        "later snapshots", REPLICAS, REJECTED, _settling(GuessTopic.EVENT, FindingKind.MISSING_FIELD, later_snapshots)
+    ),
     # A node that seems to re-enter its lock may be two threads.
     Review("threads", (mutual_exclusion.CHECK,), ACCEPTED, cases.with_unread_threads),
     # The messages form a cycle, unless some sends were logged late.

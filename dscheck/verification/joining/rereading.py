@@ -75,7 +75,7 @@ class Rereader:
 
     def _part_again(self, trace: Trace, reading: ReadOptions) -> Trace | None:
         """Return one run of a delimited log, which is read again only once for all its runs."""
-        is_joined = self._inputs.joins_parts
+        is_joined = self._inputs.grouping.joins_parts
         if reading.needs.phrases and trace.edges.line_numbers is not None and not is_joined:
             return self._part_alone(trace, reading)
         key = ("" if is_joined else trace.execution_of, reading)

@@ -36,6 +36,7 @@ class Inputs:
 
     Attributes:
         files: the sources that can be read again, by name. One may be a `NamedText`.
+        grouping: divides them into runs, and knows why.
         read_without_spec: the files whose reading a spec would affect.
         parts: the names of the runs so far that a delimiter has separated.
         suites: for each file that has the output of several tests, how these are nested.
@@ -52,7 +53,7 @@ class Inputs:
         self._options = options
         self._rules = rules
         self._supervisor = supervisor
-        self._runs = Runs(_reading_for(options), len(sources), supervisor.report_unreadable)
+        self.grouping = Runs(_reading_for(options), len(sources), supervisor.report_unreadable)
         self._file_count = len(files_of(*sources))
         self._in_memory = {name for one in sources if isinstance(one, Trace) for name in (one.name, *files_of(one))}
         self._separate_logs: dict[str | int, list[SeparateRun]] = {}
@@ -60,22 +61,12 @@ class Inputs:
     @property
     def reading(self) -> ReadOptions:
         """The options for reading, with what grouping has learned so far, such as the names of the writers."""
-        return self._runs.reading
-
-    @property
-    def why_apart(self) -> str:
-        """The reason why several files were detected as separate runs, or else an empty string."""
-        return self._runs.apart
-
-    @property
-    def joins_parts(self) -> bool:
-        """Whether the runs consist of the corresponding parts of several delimited logs."""
-        return self._runs.joins_parts
+        return self.grouping.reading
 
     def runs(self) -> Iterator[Part]:
         """Yield each run as soon as its files are read."""
         limited = self._supervisor.limits.enforced
-        for run in self._runs.of(self.sources, lambda source: self.read(source, self.reading), limited):
+        for run in self.grouping.of(self.sources, lambda source: self.read(source, self.reading), limited):
             if cache := noticed_cache():  # The original logs of two converted traces may have one name.
                 cache.adopt(run.trace)
             yield run

@@ -72,7 +72,7 @@ def verify_in_one_pass(
         tuple(results),
         tuple(supervisor.errors),
         interrupted=supervisor.is_interrupted,
-        apart=inputs.why_apart,
+        apart=inputs.grouping.apart,
         skipped_parts=inputs.parts_without(results),
     )
 

@@ -65,7 +65,7 @@ def with_compared_parts(
     if other_splits:
         compared = with_possible_runs(compared, other_splits, delimiter_of(inputs.reading))
     compared = list(map(with_sorted_notes, compared))
-    may_span_files = len(inputs.sources) > 1 and inputs.reading.merge is None and not inputs.joins_parts
+    may_span_files = len(inputs.sources) > 1 and inputs.reading.merge is None and not inputs.grouping.joins_parts
     if inputs.parts and may_span_files:
         compared = list(map(among_several_files, compared))
     return compared

@@ -1,7 +1,7 @@
 """The help for a log that the checks cannot interpret: the keys that it has, and those that the checks need."""
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from dscheck.base.wording import listed
@@ -32,25 +32,6 @@ class SampleLine(NamedTuple):
     text: str
     time: Any
     stream: tuple[tuple[str, str], ...]
-
-
-class Advice(str):  # noqa: SLOT000 - it is pickled with its attribute
-    """The value of `Trace.advice`, with the lines from which `layout_advice` proposes a mapping."""
-
-    samples: tuple[SampleLine, ...] = ()
-
-
-def with_samples(text: str, samples: Iterable[SampleLine]) -> Advice:
-    """Return the advice of one file."""
-    advice = Advice(text)
-    advice.samples = tuple(samples)
-    return advice
-
-
-def joined_advice(of_files: list[str]) -> Advice:
-    """Return the advice of a run."""
-    samples = (line for advice in of_files if isinstance(advice, Advice) for line in advice.samples)
-    return with_samples(max(of_files, key=len), samples)
 
 
 class RecordSample:

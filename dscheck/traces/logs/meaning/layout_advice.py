@@ -11,7 +11,7 @@ from dscheck.base.level_names import logged_level, resembled_error
 from dscheck.base.wording import listed
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.logs.meaning.advice import Advice, SampleLine
+from dscheck.traces.logs.meaning.advice import SampleLine
 from dscheck.traces.logs.meaning.detection.log_fields import MESSAGE_KEYS, is_time_key
 from dscheck.traces.logs.meaning.detection.node_keys import node_candidates
 from dscheck.traces.logs.meaning.vocabulary import is_key_of_logical_time
@@ -29,7 +29,7 @@ _START_OF_TIME = lazy_pattern(r"(?:<\d++>|\W*+(?:\d++[-/.:]|[A-Z]?\d{4}|(?>[A-Z]
 
 def layout_remedy(trace: Trace, field: str, place: Place | None = None) -> str:
     """Return how to state the `ts`, `level` or `node` that an event lacks; empty for other fields and native traces."""
-    of_run = trace.advice.samples if isinstance(trace.advice, Advice) else ()
+    of_run = trace.edges.samples
     samples = [line for line in of_run if place is None or line.place.file == place.file]
     may_be_json_log = trace.format == "native" and not trace.has_header
     if not samples and field == "level" and may_be_json_log:

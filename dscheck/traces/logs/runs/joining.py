@@ -30,7 +30,6 @@ from dscheck.traces.events.header_fields import (
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.logs.meaning.advice import joined_advice
 from dscheck.traces.logs.meaning.guards import Spellings
 from dscheck.traces.logs.meaning.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.logs.meaning.mapping.mapping_notes import notes_of_run
@@ -129,7 +128,7 @@ def joined(
     unread: dict[str, Any] = {  # further fields of the joined `Trace`; `max` picks a nonempty string
         "skipped": sum(trace.skipped for trace in traces),
         "unparsed": tuple(sentence for trace in traces for sentence in trace.unparsed),
-        "advice": joined_advice([trace.advice for trace in traces]),
+        "advice": max((trace.advice for trace in traces), key=len),
         "has_header": (any if rotated else all)(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),

@@ -174,5 +174,6 @@ def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileOrigins:
         layout=max(traces, key=lambda trace: len(trace.events)).edges.layout,
         reading=max((trace.edges.reading for trace in traces), key=len),
         lines=sum(counts, LineCounts()) if len(counts) == len(traces) else None,
+        samples=tuple(line for trace in traces for line in trace.edges.samples),
         replays=joined_replays(traces),
     )

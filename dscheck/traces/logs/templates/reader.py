@@ -17,7 +17,6 @@ from dscheck.traces.events.event import FileOrigins, NodeLog, Place, Trace, Trac
 from dscheck.traces.events.packed_events import at_nodes, nodes_in, packed
 from dscheck.traces.events.suites import LineNumbers
 from dscheck.traces.logs.go_tests.output import GoOutput
-from dscheck.traces.logs.meaning.advice import with_samples
 from dscheck.traces.logs.meaning.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS, has_pod_labels
 from dscheck.traces.logs.meaning.detection.system_logs import recognized_mappings
 from dscheck.traces.logs.meaning.detection.writers import FIRST_WORD, GIVEN, nodes_of
@@ -269,10 +268,11 @@ class RuleReader:
         if self._rules.has_fields and form in LOG_FORMATS:
             service = service_of_file(source.name, options.run.files)
             trace = replace(trace, node_logs=_node_logs(found, trace, nodes, service))
-        trace = replace(trace, advice=with_samples("", found.samples))
         if form == "csv":
             trace = with_serial_date_doubt(trace, has_unit=states_time_unit(source, options))
-        edges = replace(edges, is_mapped=True, numbered=table.builder.numbered_nodes, lines=counts)
+        edges = replace(
+            edges, is_mapped=True, numbered=table.builder.numbered_nodes, lines=counts, samples=found.samples
+        )
         trace = skipped.attach_to(with_facts(replace(trace, edges=edges), *timing.facts, *facts))
         trace = with_doubt_about_durations(trace)
         return with_doubts_of_source([trace], source, permitted=skipped.permitted)[0]

@@ -37,7 +37,7 @@ from dscheck.traces.errors import (
 from dscheck.traces.events.event import Event, Fact, FileOrigins, Place, QuietSource, Trace, TraceHeader
 from dscheck.traces.events.header_fields import header_of, header_with_field, omitted_node_notes
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in
-from dscheck.traces.logs.meaning.advice import mapping_advice, with_samples
+from dscheck.traces.logs.meaning.advice import mapping_advice
 from dscheck.traces.logs.meaning.detection.node_keys import SHARED_KEYS
 from dscheck.traces.logs.meaning.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.logs.meaning.mapping.mapping_notes import mapping_doubts, mapping_notes
@@ -231,7 +231,7 @@ class MappedReader:
             *omitted_node_notes(declared.nodes, header.nodes),
             *self._notes_on_unused_fields(events),
         )
-        advice = with_samples("" if self.mapping.rules else mapping_advice(context.sample), context.sample_lines)
+        advice = "" if self.mapping.rules else mapping_advice(context.sample)
         trace = Trace(context.file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
         return trace, [*timing.facts, *order_facts]
 
@@ -291,6 +291,7 @@ class MappedReader:
             constants=nodes.constants,
             named=nodes.named,
             processes=context.guards.writers.processes(),
+            samples=context.sample_lines,
             reading=nodes.summary.phrase(nodes.key),
             numbered=self._converter.builder.numbered_nodes,
             messages=self._converter.message_counts,
