@@ -54,7 +54,8 @@ def bound_run(run: Run) -> "BoundRun | None":
         containers = containers_of(
             [context.inputs.files[name] for name in names if name in context.inputs.files], context.options
         )
-        if len(containers) < len(names) or context.options.reading.pattern or mapping_of(run.reading).pattern:
+        mapping = mapping_of(run.reading)
+        if len(containers) < len(names) or context.options.reading.pattern or mapping.pattern or mapping.detect:
             return None
         binding = Binding(containers, context.options)
     return BoundRun(run, binding)

@@ -76,7 +76,8 @@ def _meanings_for(file: str, options: VerifyOptions) -> set[str]:
 
 
 def _has_own_events(file: str, container: str, options: VerifyOptions) -> bool:
-    recognition = Binding({file: container}, options, FIRST_RECORDS).recognition
+    unmapped = replace(options, reading=replace(options.reading, mapping=None))
+    recognition = Binding({file: container}, unmapped, FIRST_RECORDS).recognition
     if len(recognition.nodes_at(row for topic in recognition.new_topics for row in topic.rows)) < 2:
         return False
     with suppress(TraceError):  # Two leaders of the system itself may be a violation, so its mapping goes first.
@@ -150,7 +151,7 @@ class Binding:
         if not self.mapping.is_partial:  # It reads no id or clock without a rule, whatever recognition would find.
             fields = {field: "null" for field in ("msg", *CLOCK_FIELDS) if not self.states(field)}
         if self.mapping.rules:
-            records = [as_mapped(record, self.mapping) for record in records if self.mapping.keeps(record.logged)]
+            records = [as_mapped(record, self.mapping) for record in records]
         containers = set(self.containers.values())
         reading = self.options.reading
         is_one_run = bool(reading.merge or reading.run.presumes_one_run)
