@@ -278,7 +278,7 @@ class NodeOutput:
     @cached_property
     def _templates_name_nodes(self) -> bool:
         templates = {id(origin.match.template): origin.match.template for origin in origins_of(self._trace)}.values()
-        return any("node" in (*one.exact.groupindex, *(field.key for field in one.fields)) for one in templates)
+        return any(template.names_node for template in templates)
 
     @cached_property
     def _printed(self) -> dict[str, PrintedLines]:

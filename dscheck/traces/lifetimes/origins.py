@@ -30,11 +30,6 @@ class Origin(NamedTuple):
         return {field.key: text for field, text in zip(self.match.template.fields, self.declared, strict=False)}
 
     @property
-    def names_node(self) -> bool:
-        """Whether the template captures the node, or the declaration gives it."""
-        return "node" in self.match.template.exact.groupindex or "node" in self.declared_by_key
-
-    @property
     def rest(self) -> str:
         """The text after the template, if that may cut a value."""
         return (self.match.texts[-1] or "") if self.declared else ""

@@ -25,7 +25,7 @@ from dscheck.traces.logs.meaning.vocabulary import (
 from dscheck.traces.logs.meaning.word_classes import SECTION, classes_in, says_multicast
 from dscheck.traces.logs.plain.records import message_in
 from dscheck.traces.logs.sentences.captured_types import CAPTURED_TYPES, is_left_open
-from dscheck.traces.logs.sentences.lines import Sentence, name_in
+from dscheck.traces.logs.sentences.lines import Sampled, Sentence, name_in
 from dscheck.traces.logs.sentences.peer_lists import listed_peers
 from dscheck.traces.logs.sentences.stated_captures import (
     WITH_ENTRIES,
@@ -116,7 +116,44 @@ class Line:
         return line
 
 
-class WordMatcher:
+class WordFinder:
+    """Finds the first of some words that matches a sentence, or that is the whole of one of its values."""
+
+    def __init__(self, words: Sequence[Word]) -> None:
+        self.words = words
+        self._names = {plain_name(word.text): word for word in reversed(words) if not has_hole(word.text)}
+        self._literals = [word.literal for word in words]
+
+    def may_match(self, text: str) -> bool:
+        """Return whether a line has the words of a template or a name. This is much cheaper than parsing it."""
+        if any(map(text.__contains__, self._literals)):
+            return True
+        return bool(self._names) and any(map(plain_name(text).__contains__, self._names))
+
+    def find(self, sentence: Sentence) -> tuple[Word, re.Match[str] | None] | None:
+        """Return the word with its match, which is None for a whole value."""
+        named = self._named(sentence) if self._names else None
+        for word in self.words:
+            for text in sentence.texts:
+                if word.literal in text and (match := word.template.exact.search(text)):
+                    return word, match
+            if word is named:
+                return word, None
+        return None
+
+    def word_for(self, member: Sampled) -> Word | None:
+        """Return the word that takes a line of a sample."""
+        found = self.find(member.sentence)
+        return found[0] if found else None
+
+    def _named(self, sentence: Sentence) -> Word | None:
+        """Return the word that is a whole value of a record, whatever its case and its separators."""
+        values = [message_in(text) for text in sentence.texts]
+        values += (value for value in sentence.fields.values() if isinstance(value, str))
+        return next(filter(None, (self._names.get(plain_name(value)) for value in values)), None)
+
+
+class WordMatcher(WordFinder):
     """Makes the records of the sentences of one log. The first word that matches a sentence wins.
 
     Args:
@@ -133,13 +170,11 @@ class WordMatcher:
         entry_key: str,
         doubt: Callable[[int, str], None],
     ) -> None:
-        self.words = words
+        super().__init__(words)
         self.doubt = doubt
         self._file = file
         self._entry_key = entry_key
         self._has_modes = any(word.captures("mode") for word in words)
-        self._names = {plain_name(word.text): word for word in reversed(words) if not has_hole(word.text)}
-        self._literals = [word.literal for word in words]
         self._kept = frozenset(key for source in sources for key in _WORD_OF_FIELD.findall(source))
         acquires = [word for word in words if word.meaning is Meaning.ACQUIRE]
         is_section = all(SECTION in classes_in(word.text) for word in acquires)
@@ -147,19 +182,13 @@ class WordMatcher:
         whole = [word for word in words if word.captures("node") and word.meaning is not Meaning.IGNORE]
         self._rivals = {word.text: [one for one in whole if word in whole and one is not word] for word in words}
 
-    def may_match(self, text: str) -> bool:
-        """Return whether a line has the words of a template or a name. This is much cheaper than parsing it."""
-        if any(map(text.__contains__, self._literals)):
-            return True
-        return bool(self._names) and any(map(plain_name(text).__contains__, self._names))
-
     def line_of(self, sentence: Sentence, *, converts: bool = True) -> Line | None:
         """Return the line of a sentence, or None if no word matches it. Unless it `converts`, captures stay texts.
 
         Raises:
             TraceError: a captured value is invalid.
         """
-        found = self._match(sentence)
+        found = self.find(sentence)
         if found is None:
             self._doubt_near_match(sentence)
             return None
@@ -249,23 +278,13 @@ class WordMatcher:
 
     def ends_in_clock(self, sentence: Sentence) -> bool:
         """Return whether a sentence ends within the brackets of a clock that a template captures."""
-        if (found := self._match(sentence)) is None:
+        if (found := self.find(sentence)) is None:
             text = sentence.texts[0]
             of_clocks = (word for word in self.words if any(map(word.captures, CLOCK_CAPTURES)))
             return sentence.is_prose and is_left_open(text) and any(word.literal in text for word in of_clocks)
         word, match = found
         clocks = filter(word.captures, CLOCK_CAPTURES)
         return match is not None and any(is_left_open(match.string[match.start(name) :]) for name in clocks)
-
-    def _match(self, sentence: Sentence) -> tuple[Word, re.Match[str] | None] | None:
-        named = self._named(sentence) if self._names else None
-        for word in self.words:
-            for text in sentence.texts:
-                if word.literal in text and (match := word.template.exact.search(text)):
-                    return word, match
-            if word is named:
-                return word, None
-        return None
 
     def _second_event(self, sentence: Sentence, word: Word, match: re.Match[str], rival: Word) -> re.Match[str] | None:
         """Find and doubt another template with a node of its own in a line, as when two threads `print` at once."""
@@ -278,12 +297,6 @@ class WordMatcher:
         problem = f"matches both `{word.text}` and `{rival.text}`. If it has two events, divide the line"
         self.doubt(sentence.line, f"{problem}. If it has one, add `{rival.literal}` to the first")
         return second
-
-    def _named(self, sentence: Sentence) -> Word | None:
-        """Return the word that is a whole value of a record, whatever its case and its separators."""
-        values = [message_in(text) for text in sentence.texts]
-        values += (value for value in sentence.fields.values() if isinstance(value, str))
-        return next(filter(None, (self._names.get(plain_name(value)) for value in values)), None)
 
     def _doubt_near_match(self, sentence: Sentence) -> None:
         """Doubt `Process 2 not entering` beside the template `Process {node} entering`."""

@@ -20,7 +20,7 @@ spaces, further columns, a line that can be split in two ways, and an indented n
 
 import re
 from collections import defaultdict
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from dataclasses import field
 from itertools import islice
 from typing import NamedTuple
@@ -135,6 +135,10 @@ class UnclearPhrases:
 
     # --- Examining a match, in any reading ---
 
+    def has_clear_ends(self, template: Template) -> bool:
+        """Return whether no match of a template can have a problem or be open, as for `applied {entry...}$`."""
+        return template not in self._splits and template not in self._last
+
     def problem(self, template: Template, match: re.Match[str], reading: PhraseReading | None) -> Unclear | None:
         """Return why a match cannot be an event, or None. `reading` is None for the first one."""
         if split := self.open_split(template, match):
@@ -192,7 +196,11 @@ class UnclearPhrases:
                 self.questions.unmarked[template].add(values[name])
             else:
                 self.questions.marked[template].setdefault(values[name], set()).add(match[name])
-        if any(with_plain_spaces(values[name]) != values[name] for name in self.read[template]):
+        self.note_spaces(values[name] for name in self.read[template])
+
+    def note_spaces(self, values: Iterable[str]) -> None:
+        """Collect the question about the spaces in the values of some phrases."""
+        if any(with_plain_spaces(value) != value for value in values):
             self.questions.has_odd_spaces = True
 
     def take_open(self) -> OpenPhrases:

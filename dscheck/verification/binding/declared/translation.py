@@ -163,10 +163,10 @@ class Translator:
         assume: Callable[[Assumption], None],
     ) -> list[int]:
         """Give its holder to each release of a word that names no node. Return the rows of those that find none."""
-        if "holds" not in columns or not any(one.option and not _names_node(one) for one in self._rules.templates):
+        if "holds" not in columns or not any(one.option and not one.names_node for one in self._rules.templates):
             return []
         nodes = columns["node"]
-        named = {node for node, match in zip(nodes, matches, strict=True) if _names_node(match.template)}
+        named = {node for node, match in zip(nodes, matches, strict=True) if match.template.names_node}
         holders = Holders(assume)
         dropped = []
         locks, actions = (columns.get(name) or [None] * len(nodes) for name in ("lock", "action"))
@@ -188,10 +188,6 @@ class Translator:
         problem = f"{place} matches `{template.event}` ({template.origin(self._rules.path)}), but {problem}."
         remedy = "Correct the declaration, or add an earlier wording for such lines."
         self.doubts.setdefault((place.file, template.line), Doubt(Cause.UNREADABLE, problem, remedy, place, lines=1))
-
-
-def _names_node(template: Template) -> bool:
-    return "node" in template.exact.groupindex or any(field.key == "node" for field in template.fields)
 
 
 def _with_guesses(edges: FileOrigins, nodes: Sequence[str], matches: Sequence[Match]) -> FileOrigins:

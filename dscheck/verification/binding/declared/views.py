@@ -107,7 +107,7 @@ class DeclaredRun:
 
     def names_all_nodes(self) -> bool:
         """Return whether every event has its node from the rule file."""
-        return all(origin.names_node for origin in self._origins)
+        return all(origin.match.template.names_node for origin in self._origins)
 
     def of_checked_events(self, values: Sequence[str]) -> list[str]:
         """Select, from a value for each match, those of the events `for_checks`."""
@@ -121,7 +121,9 @@ class DeclaredRun:
         origins = self._origins
         own = [at for at in self._declared.tolist() if not origins[at].match.is_report]
         examples = {(nodes[at], id(origins[at].match.template)): origins[at] for at in own}
-        named = {node for (node, _), origin in examples.items() if origin.names_node or node not in file_nodes}
+        named = {
+            node for (node, _), origin in examples.items() if origin.match.template.names_node or node not in file_nodes
+        }
         if len(named) < 2 or all(node in named for node, _ in examples):
             return None
         writers: defaultdict[str, set[str]] = defaultdict(set)
