@@ -84,6 +84,7 @@ NAME_MAPPINGS = [
     "node = node\nrole = state\nterm = term\ngroup = shard\n",
     "node = node\nrole = role\nterm = term\ngroup = group\nother.entry = shard\n",
     "lock = resource\nhold = code\n  200 -> true\n  * -> false\n",
+    'node = worker\nlock = code + "/" + resource\nhold = code\n  200 -> true\n  * -> false\n',
     "node = node\nkind = kind\nmsg = msg_id\npeer = peer\nkey = key\nvalue = value\nf = f\n",
 ]
 

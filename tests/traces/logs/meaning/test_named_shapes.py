@@ -20,6 +20,7 @@ NAMES = [f"{first}x-{second}z" for first, second in product(ascii_lowercase[6:],
 CLAIM = "node=a role=leader term=1 KEY=#\nnode=c role=leader term=1 KEY=z\nnode=c term=1 KEY=b won election"
 BY_DEED = "node = node\nlock = resource\nhold = did\n  take -> true\n"
 BY_RESOURCE = "node = node\nlock = resource\nhold = hold\n"
+BY_PARTS = 'node = node\nlock = tenant + "/" + resource\nhold = hold\n'
 
 
 @pytest.fixture(autouse=True)
@@ -35,6 +36,7 @@ def log_of(line, names):
 
 # A line, a word for its `#` that is not merely stored, and a mapping.
 DECIDING = {
+    "null in a part of a name": ("node=a hold=true tenant=# resource=x", "null", BY_PARTS),
     "signal": ("node=a hold=true resource=#", "become_leader", BY_RESOURCE),
     "signal in upper case": ("node=a hold=true resource=#", "BECOME_LEADER", BY_RESOURCE),
     "signal with the next word": ("node=a hold=true lock=# leader", "became", None),
@@ -87,6 +89,11 @@ def test_lines_with_ever_new_names_are_not_parsed(line, monkeypatch):
 def test_lines_with_ever_new_words_in_a_stored_or_unread_key_are_not_parsed(monkeypatch):
     options = ReadOptions(mapping=f"{BY_RESOURCE}other.entry = command\n")
     assert_few_are_parsed("node=a hold=true resource=x command=# user=#", options, monkeypatch)
+
+
+@pytest.mark.parametrize("parts", ["tenant=# resource=#", "tenant=7 resource=#"])
+def test_lines_with_ever_new_parts_of_a_name_are_not_parsed(parts, monkeypatch):
+    assert_few_are_parsed(f"node=a hold=true {parts}", ReadOptions(mapping=BY_PARTS), monkeypatch)
 
 
 def assert_few_are_parsed(line, options, monkeypatch):

@@ -98,6 +98,13 @@ class Rule:
         return len(self.lines[0].paths) == 1 and self.source is self.lines[0].paths[0][1]
 
     @cached_property
+    def joined_keys(self) -> tuple[str, ...]:
+        """The keys of a source such as `lock` or `tenant + "/" + lock`. With a function or a longer path, none."""
+        line = self.lines[0]
+        is_plain = (self.reads_one_path or "(" not in line.text) and all(len(names) == 1 for names, _ in line.paths)
+        return tuple(names[0] for names, _ in line.paths) if is_plain else ()
+
+    @cached_property
     def gives_result(self) -> bool:
         """Whether it gives the result of a record that holds a whole operation."""
         return self.name == "result" or (self.name == "value" and self.kind not in (None, "invoke"))

@@ -1,7 +1,6 @@
 """Reads the similar records of a `RecordTable` as columns, as `copied_events` reads the similar lines of a file."""
 
-from collections import deque
-from collections.abc import Generator, Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -49,27 +48,21 @@ class CopiedRecords:
 
     def _records_of_chunk(self) -> Iterator[tuple[int, dict[str, Any]]]:
         start = 0
-        stops = self._stops(start)
         while start < len(self._chunk):
-            stop = stops.popleft()
+            stop = self._pending.end_of_copies(start)
             if stop - start >= _MIN_RUN:
                 self._pending.count_roles(np.arange(start, stop))
                 self._pending.append(np.arange(start, stop))
                 start = stop
             if stop in self._candidates:
                 yield from self._table.records(self._chunk[start:stop])
-                is_planned = yield from self._try_as_example(stop)
-                stops = self._stops(stop + 1) if is_planned else stops
+                yield from self._try_as_example(stop)
             else:
                 yield from self._table.records(self._chunk[start : stop + 1])
             start = stop + 1
 
-    def _stops(self, start: int) -> deque[int]:
-        """Return the indices of the further records that are no copies so far, and that of the end."""
-        return deque([*(start + np.flatnonzero(self._pending.plans[start:] < 0)).tolist(), len(self._chunk)])
-
-    def _try_as_example(self, index: int) -> Generator[tuple[int, dict[str, Any]], None, bool]:
-        """Yield a record to the general reader. Return whether it became an event, and so has decided for its group."""
+    def _try_as_example(self, index: int) -> Iterator[tuple[int, dict[str, Any]]]:
+        """Yield a record to the general reader. If it becomes an event there, that decides for its group."""
         stages = self._stages
         group, indices = self._candidates.pop(index)
         position = self._chunk.item(index)
@@ -88,7 +81,6 @@ class CopiedRecords:
             self._plans[group] = plan
         if len(indices) > 1:
             self._classify(group, indices[1:])
-        return latest is not None
 
     def _classify(self, group: _Group, indices: Numbers) -> None:
         """Make some records of a group copies if it has an example, and otherwise candidates for one."""

@@ -50,13 +50,11 @@ class PendingEvents:
 
     Args:
         lines: their numbers.
-
-    Attributes:
-        plans: for each line, the number of its plan; -1 if it is no copy.
     """
 
     def __init__(self, stages: Stages, lines: Numbers) -> None:
-        self.plans = np.full(len(lines), -1, np.int32)
+        self._plan_of_line = np.full(len(lines), -1, np.int32)
+        self._is_copy = bytearray(len(lines) + 1)  # The last byte ends each search.
         self._stages = stages
         self._lines = lines
         self._plans = Numbering()
@@ -68,7 +66,8 @@ class PendingEvents:
         """Make some lines copies, whose events have the attributes in `columns`."""
         if plan not in self._plans:
             self._node_of_plan.append(self._nodes[plan.event.node])
-        self.plans[indices] = self._plans[plan]
+        self._plan_of_line[indices] = self._plans[plan]
+        np.frombuffer(self._is_copy, bool)[indices] = True
         for name, column in columns.items():
             if name not in self._columns:
                 self._columns[name] = np.full(len(self._lines), -1, np.int32), []
@@ -76,11 +75,15 @@ class PendingEvents:
             codes[indices] = column.codes + len(table)
             table += column.table
 
+    def end_of_copies(self, start: int) -> int:
+        """Return the first index from `start` on that is not that of a copy."""
+        return self._is_copy.index(0, start)
+
     def append(self, indices: Numbers) -> None:
         """Append the events of some copies, with the attributes that depend on earlier events."""
         context, _, _, converter = self._stages
         lines = self._lines[indices]
-        plans = CodedColumn(self.plans[indices], self._plans.known)
+        plans = CodedColumn(self._plan_of_line[indices], self._plans.known)
         columns = {name: CodedColumn(codes[indices], table) for name, (codes, table) in self._columns.items()}
         nodes = columns["node"] = CodedColumn(np.array(self._node_of_plan)[plans.codes], self._nodes.known)
         numbers = {"seq": converter.builder.next_seqs(nodes, columns.pop("seq", None))}

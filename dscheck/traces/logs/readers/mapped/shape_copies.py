@@ -75,16 +75,16 @@ def shape_copies(
 
 def _keys_of_names(plan: ShapePlan, logged: LogRecord, transfers: list[Transfer], mapping: FieldMapping) -> set[str]:
     """Return the keys whose words mean nothing to the reader, unless they are pinned."""
-    names = {one.key for one in transfers if one.field in _FIELDS_OF_NAMES} - {TEXT}
+    names = {key for one in transfers if one.field in _FIELDS_OF_NAMES for key in one.keys} - {TEXT}
     if mapping.is_partial:  # The defaults look at the values of many keys.
         return names
     if any(key != FILE and _part(plan, key) not in plan.parts for key in logged):  # Any value may have supplied it.
         return names
     names.update(key for key in logged if not key.startswith("@") and key not in _DECIDING_KEYS)
-    for field, key, _ in transfers:
+    for field, keys, _ in transfers:
         is_only_stored = field.startswith("other.") and field.removeprefix("other.") not in _DECIDING_KEYS
         if not (is_only_stored or field in _FIELDS_OF_NAMES):
-            names.discard(key)
+            names.difference_update(keys)
     return names
 
 
