@@ -16,7 +16,9 @@ from dscheck.traces.exclusion.holder_order import BY_LINES
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic
+from dscheck.traces.lifetimes.contested_claims import contested_claims
 from dscheck.traces.logs.meaning.detection.log_fields import TEXT_KEYS
+from dscheck.traces.logs.meaning.mapping.expressions import paths_in
 from dscheck.traces.logs.meaning.mapping.mapping_notes import is_about_a_rule
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_rules
 from dscheck.traces.logs.plain.recognition import Recognition
@@ -152,7 +154,21 @@ class BoundRun:
             yield Guess(guess.topic, guess.kind, partial(self._alternatives_of, guess), guess.outcomes)
 
     def _alternatives_of(self, guess: Guess[Suggestion], finding: TraceFinding) -> Iterator[Alternative[Recheck]]:
-        return self._with_rechecks(guess.alternatives(finding))
+        return self._with_rechecks(one for one in guess.alternatives(finding) if not self._keeps_overlap(one, finding))
+
+    def _keeps_overlap(self, alternative: Alternative[Suggestion], finding: TraceFinding) -> bool:
+        """Return whether finer names of the locks leave the cited holds as they are, so that no reading is needed.
+
+        Those holds must agree in the new name. A hold with several acquires may fall apart although its ends agree.
+        """
+        name = alternative.reading and alternative.is_stricter and alternative.reading.fields.get("lock")
+        cited = {witness.place for witness in finding.core}
+        if not (name and finding.outcome is TraceOutcome.REJECTED and len(cited) > 1):
+            return False
+        keys = paths_in(name)
+        names = [[record.values.get(key) for key in keys] for record in self._binding.records_at(cited)]
+        are_equal = len(names) == len(cited) and None not in names[0] and len(set(map(repr, names))) == 1
+        return are_equal and not any(contested_claims(self._run.trace, {witness.node for witness in finding.core}))
 
     def _with_rechecks(self, alternatives: Iterable[Alternative[Suggestion]]) -> Iterator[Alternative[Recheck]]:
         """Replace the suggested options of each alternative by the function that checks the run under them."""

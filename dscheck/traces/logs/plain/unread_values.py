@@ -36,6 +36,7 @@ GROUPS = NAMESPACES | word_set("partition ring election lease lock service topic
 MAX_NAMED = 5  # unread values in the `read` line
 _MAX_SHOWN = 40  # characters of each
 UNREAD_KEYS = "unread keys"
+_MIN_HOLDS = 20  # In fewer, a key may differ at most ends only because the log begins during some holds.
 _MAX_OPEN = 8  # A node with more open holds at the end of its log renews them.
 
 
@@ -119,6 +120,29 @@ def is_equal_within_holds(uses: Iterable[tuple[Claim, str]]) -> bool:
     for claim, value in uses:
         begun[claim.begins].add((claim.node, value))
     return begun[False] <= begun[True]
+
+
+def describes_lines(uses: Sequence[tuple[Claim, str]]) -> bool:
+    """Return whether most holds end with another value than they began with, as for the length of a queue.
+
+    Such a value names neither a lock nor a holder, even if it has so few texts that each also begins some hold.
+    """
+    holds = _ended_holds((claim, "") for claim, _ in uses)
+    return holds >= _MIN_HOLDS and 2 * _ended_holds(uses) < holds
+
+
+def _ended_holds(uses: Iterable[tuple[Claim, str]]) -> int:
+    """Count the ends that find an open hold with their node, name and value."""
+    held: Counter[Hashable] = Counter()
+    count = 0
+    for claim, value in uses:
+        hold = claim.node, claim.name, value
+        if claim.begins:
+            held[hold] += 1
+        elif held[hold]:
+            held[hold] -= 1
+            count += 1
+    return count
 
 
 def is_shared(uses: Iterable[tuple[str | None, Hashable]]) -> bool:

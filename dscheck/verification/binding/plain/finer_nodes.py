@@ -17,7 +17,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.header_fields import header_value
-from dscheck.traces.events.packed_events import column_of, nodes_in
+from dscheck.traces.events.packed_events import column_of, nodes_in, packed
 from dscheck.traces.exclusion.logged_holds import NESTED_HOLDS, REPEATED_ACQUIRES
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.guesses import Alternative
@@ -27,7 +27,7 @@ from dscheck.traces.logs.meaning.vocabulary import plain_name, word_set
 from dscheck.traces.logs.plain.survey import Column, Stated, Survey
 from dscheck.traces.logs.plain.times import are_interleaved
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, joined
-from dscheck.traces.logs.plain.unread_values import Overlapping
+from dscheck.traces.logs.plain.unread_values import Claim, Overlapping, describes_lines
 from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE
 from dscheck.traces.logs.syntax.writer_labels import normalized
@@ -57,6 +57,8 @@ def telling_events(finding: TraceFinding, trace: Trace, options: VerifyOptions) 
         is_by_node = is_of_rule(finding) or finding.check in (LOCKS, LEADERS, CLOCKS)
         cited = dict.fromkeys((witness.place, witness.node) for witness in finding.core if is_by_node)
         return list(cited) if len({node for _, node in cited}) < len(cited) else []
+    if finding.outcome is TraceOutcome.NOT_ASKED:
+        return []
     has_lease = options.lease is not None or header_value(trace.header, "lease") is not None
     if is_of_rule(finding):
         positions = range(min(len(trace.events), MAX_PLACES)) if trace.edges.node_key else range(0)
@@ -89,6 +91,9 @@ def alternatives(
     check = LOCKS if finding.check == LOCKS and not is_of_rule(finding) else ""
     is_rejected = finding.outcome is TraceOutcome.REJECTED
     keys = {found[1].source: found for found in _finer_keys(check, events, trace, binding)}
+    if check and is_rejected and keys:
+        for key in _keys_of_lines(list(keys), trace, binding):
+            del keys[key]
     overlaps = {}
     if not (is_rejected or is_of_rule(finding)):
         stretches, unsearched = crossing_keys.stretches_of(trace, finding.check)
@@ -135,6 +140,22 @@ def alternatives(
             yield checked(problem, finer, both, name=DoubtName.SHARED_NODE)
     if reads_names and finding.counts.get(NESTED_HOLDS) and not keys and _has_only_files(binding):
         yield nested_in_one_log("the file's name", FILE)
+
+
+def _keys_of_lines(keys: Sequence[str], trace: Trace, binding: Binding) -> Iterator[str]:
+    """Yield those of some keys that name no holder, since they change within most of the first holds."""
+    events = packed(trace.events)
+    first = list(events.events_at(events.marks("holds").nonzero()[0][:MAX_PLACES].tolist()))
+    records = binding.records_at({event.place for event in first})
+    values = {record.place: record.values for record in records}
+    if len(values) < len(records):  # The line of an event does not identify its record.
+        return
+    for key in keys:
+        having = (event for event in first if key in values.get(event.place, ()))
+        if describes_lines(
+            [(Claim(one.node, bool(one.holds), one.lock), str(values[one.place][key])) for one in having]
+        ):
+            yield key
 
 
 def _has_only_files(binding: Binding) -> bool:

@@ -32,6 +32,7 @@ from dscheck.traces.logs.plain.unread_values import (
     NAMESPACES,
     RUNS,
     Claim,
+    describes_lines,
     is_equal_within_holds,
     is_shared,
 )
@@ -152,11 +153,13 @@ def unnamed_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
     acquires = sorted(topic.beginnings)
     releases = [row for row in topic.rows if row not in topic.beginnings]
 
-    def uses(column: Column) -> Iterator[tuple[Claim, str]]:
-        for row in column.values.keys() & topic.rows:
-            yield Claim(recognition.nodes.names.get(row), row in topic.beginnings), str(column.values[row])
-
     named = topic.sources["lock"]
+
+    def uses(column: Column) -> Iterator[tuple[Claim, str]]:
+        for row in sorted(column.values.keys() & topic.rows):
+            name = tuple(str(one.values.get(row)) for one in named)
+            yield Claim(recognition.nodes.names.get(row), row in topic.beginnings, name), str(column.values[row])
+
     keys = []
     for key in _apart_from_nodes(_unread(recognition, topic, acquires), finding, topic):
         names_lock = not (named or topic.is_of_critical_section or _names_an_actor(key))
@@ -168,6 +171,7 @@ def unnamed_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
             (_words(key) & NAMESPACES or names_lock or is_part)
             and not is_a_reading
             and is_equal_within_holds(uses(key))
+            and not describes_lines(list(uses(key)))
         ):
             keys.append(key)
     as_read = Suggestion("no other key names the lock", fields={"lock": joined(named) or '"lock"'})

@@ -346,6 +346,8 @@ def _may_name(value: SkippedValue, lines: Sequence[Telling]) -> bool:
         return False
     if not unread_values.is_equal_within_holds(_after_first_beginning(uses, begun)):
         return False
+    if unread_values.describes_lines(uses):
+        return False
     is_confirmed = any(not claim.begins for claim, _ in uses) and not unread_values.counts_holds(uses)
     return is_confirmed or (_is_labelled_as_name(value) and not value.is_wording)
 
