@@ -6,11 +6,14 @@ This module knows their syntax. Which keys and values exist is up to the trace f
 
 import re
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
 from dscheck.base.record import record
 from dscheck.base.source import SourceFile, Span
-from dscheck.language import syntax
+
+if TYPE_CHECKING:
+    from dscheck.language import syntax
 
 INVALID_FIELD = "DS0795"
 REST = "@rest"  # among the captures, the text after the template. It may belong to the `entry`.
@@ -49,7 +52,7 @@ class DeclaredField:
         return "".join(parts)
 
 
-def parse_fields(source: SourceFile, node: syntax.EventFields | None) -> tuple[DeclaredField, ...]:
+def parse_fields(source: SourceFile, node: "syntax.EventFields | None") -> tuple[DeclaredField, ...]:
     """Split the string after `as`, if there is one, into its pairs.
 
     Raises:

@@ -36,13 +36,6 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport
 from dscheck.verification.binding.declared.stated_events import kill_template
 from dscheck.verification.binding.declared.word_declarations import OF_EVERY_EVENT, option_of
-from dscheck.verification.binding.rule_runs import (
-    actions_of_spec,
-    combined,
-    has_separate_checks,
-    rule_run_for,
-    without_rule_constants,
-)
 from dscheck.verification.binding.stated_systems import system_of, with_longer_mapping
 from dscheck.verification.inputs.validation import allows_recognition
 from dscheck.verification.runner.passes import Call, verify_as_bound
@@ -65,6 +58,8 @@ def verify_with_words(sources: Sequence[str | Trace], options: VerifyOptions, ca
         raise WrongQuestion(problem, "capture the name in a template, as in --word 'worker={node} takes=acquire'")
     if options.rules is None:
         return _without_rules(sources, options, call, KILL)
+    from dscheck.verification.binding.rule_runs import has_separate_checks, rule_run_for, without_rule_constants
+
     rules = None
     with suppress(OSError, SpecError):  # The pass reports it.
         rules = rule_run_for((), options)
@@ -91,6 +86,8 @@ def verify_with_words(sources: Sequence[str | Trace], options: VerifyOptions, ca
 
 def _as_one_report(first: TraceReport, second: TraceReport) -> TraceReport:
     """Combine two readings. One may examine the end of the run for both, so `verify` decides that again."""
+    from dscheck.verification.binding.rule_runs import combined
+
     report = combined(first, second)
     results = (
         replace(result, findings=tuple(one for one in result.findings if one.kind != FindingKind.END_NOT_CHECKED))
@@ -190,6 +187,8 @@ def _refuse_templates(sources: Sequence[str | Trace], options: VerifyOptions) ->
 
 def _templates(sources: Sequence[str | Trace], options: VerifyOptions) -> Iterator[str]:
     """Yield the words that have a meaning or an action of the spec, and cannot be the name of an action themselves."""
+    from dscheck.verification.binding.rule_runs import actions_of_spec
+
     actions = actions_of_spec(options)
     words = {text: name for text, name in options.words.items() if name in actions or meaning_named(name)}
     if with_braces := [text for text in words if "{" in text]:

@@ -10,6 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from itertools import count
 
+from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.language.rules.template_patterns import DISCARD, SKIP
 from dscheck.language.rules.templates import Template, problem_of, template_of
 from dscheck.traces.logs.meaning.word_classes import VERBS, classes_of, is_verb
@@ -26,41 +27,41 @@ _MAX_LISTED_LENGTH = 40  # characters of a word, such as a path
 
 # The scripts that put no space between a word and a number: Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean
 _UNSPACED = r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af\uff66-\uff9f"
-_PHRASE = re.compile(rf"([{_UNSPACED}]++)")  # `节点` and `进入临界区` in `节点1进入临界区`
-_PHRASE_AFTER_PATH = re.compile(rf"(?<=[A-Za-z0-9])[{_UNSPACED}]++$")  # `请求失败` in `/api/cart请求失败`
-_NAME_AND_WORD = re.compile(r"[A-Za-z_-]*+\d++([:_][^\W\d]{3,})")  # a whole message such as `node1:enter`
+_PHRASE = lazy_pattern(rf"([{_UNSPACED}]++)")  # `节点` and `进入临界区` in `节点1进入临界区`
+_PHRASE_AFTER_PATH = lazy_pattern(rf"(?<=[A-Za-z0-9])[{_UNSPACED}]++$")  # `请求失败` in `/api/cart请求失败`
+_NAME_AND_WORD = lazy_pattern(r"[A-Za-z_-]*+\d++([:_][^\W\d]{3,})")  # a whole message such as `node1:enter`
 _MONTH = f"(?:{'|'.join(MONTH_NAMES)})"
 # `Wed Apr 2 08:00:00 UTC 2025` or `2 Apr 2025 08:00:00`
-_DATE = re.compile(
+_DATE = lazy_pattern(
     rf"\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:{_MONTH} +\d\d?,?|\d\d? {_MONTH})(?: \d{{4}})? \d\d?:\d\d:\d\d"
     r"(?: [A-Z]{3,4})?(?: \d{4})?\b"
 )
-_OBJECT = re.compile(r"\{[^{}]*+\}")  # an innermost object, such as `{'id': 7}`
+_OBJECT = lazy_pattern(r"\{[^{}]*+\}")  # an innermost object, such as `{'id': 7}`
 # `[a, b]`. Brackets around pairs, as in `[id=7, try=2]`, hold ids and not a list.
-_LIST = re.compile(r"\[(?![\w.-]++(?: \w++)?(?:=|: ))(?>[^\[\],]|\[\.\.\.\])*+,(?>[^\[\]]|\[\.\.\.\])*+\]")
+_LIST = lazy_pattern(r"\[(?![\w.-]++(?: \w++)?(?:=|: ))(?>[^\[\],]|\[\.\.\.\])*+,(?>[^\[\]]|\[\.\.\.\])*+\]")
 # A word with its inner punctuation: `done`, `-3.5`, `../a/b.txt`, `ann@example.org` or `g++`
-_WORD = re.compile(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?>(?:---|[.:%?&+~\\-]{1,2})?[\w/@]|\+\+)*+")
+_WORD = lazy_pattern(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?>(?:---|[.:%?&+~\\-]{1,2})?[\w/@]|\+\+)*+")
 # With a query: `/find?q=a`. A phrase is part of it only as a value.
-_URL = re.compile(
+_URL = lazy_pattern(
     r"(?<![A-Za-z0-9_/.:-])[A-Za-z0-9_.:-]*+/[\w/.:%@+~-]*+\?"
     rf"(?>=[{_UNSPACED}]++|[^\s'()\[\]{{}}<>{_UNSPACED}])++"
 )
-_LABEL = re.compile(r"(?![a-f]++:)[A-Za-z_][A-Za-z_.]++:(?![/:])")  # of a value, as in `port:80`
-_VALUE = re.compile(r"[\d/\\]|.@|^[a-f]{8,}$")  # found in `n1`, `/tmp`, `ann@host` and `deadbeef`
-_SKIPPED = re.compile(r"(?:\{_\})?\.{3,}+(?>[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")  # `..., ...` or `{_}...`
+_LABEL = lazy_pattern(r"(?![a-f]++:)[A-Za-z_][A-Za-z_.]++:(?![/:])")  # of a value, as in `port:80`
+_VALUE = lazy_pattern(r"[\d/\\]|.@|^[a-f]{8,}$")  # found in `n1`, `/tmp`, `ann@host` and `deadbeef`
+_SKIPPED = lazy_pattern(r"(?:\{_\})?\.{3,}+(?>[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")  # `..., ...` or `{_}...`
 
 # These find parts of a masked message, as their only group.
 _UNIT = r"(?:(?:[KMGTk]i?)?B|[nuµm]?s|sec|min)\b"
 _AMOUNT = rf"(?:<?\{{_\}} {_UNIT}|\{{_\}}|\.\.\.)"
-_RUN = re.compile(rf"({_AMOUNT}(?>(?:[,;] ?| ){_AMOUNT})*+)")  # `{_} ms, {_} ms, {_}`
+_RUN = lazy_pattern(rf"({_AMOUNT}(?>(?:[,;] ?| ){_AMOUNT})*+)")  # `{_} ms, {_} ms, {_}`
 _ITEM = r"[^\s,]++ \(\{_\}[^()]*+\)"  # as in `curl (8.5, automatic)`
 _CUT_ITEM = r",(?: [^\s,]++(?: \([^()]*+)?)?$"  # `, curl (auto` at the end of a truncated message
-_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?>, {_ITEM}){{2,}}+(?:{_CUT_ITEM})?)")  # three or more items
-_SPACE_OR_ASIDE = re.compile(rf"( (?:\(\{{_\}} (?:{_UNIT}|\{{_\}})\) )?)")  # as in `2048 bytes (2 KiB) copied`
+_ITEMS = lazy_pattern(rf"(?<!\S)({_ITEM}(?>, {_ITEM}){{2,}}+(?:{_CUT_ITEM})?)")  # three or more items
+_SPACE_OR_ASIDE = lazy_pattern(rf"( (?:\(\{{_\}} (?:{_UNIT}|\{{_\}})\) )?)")  # as in `2048 bytes (2 KiB) copied`
 _NAME = r"[^\W\d_](?>[.-]?\w|\+\+)*+"  # `alice`, `lib-ssl` or `g++`
 _HOST = r"[a-z][a-z-]*+(?>\.[a-z][a-z-]*+)++"  # `db.example.org`
 # A hole; the name in `user=ann`, `'ann'` or a leading `[ann]`; the unit in `{_} ms`; `null`; or a host
-_LIKELY_VALUE = re.compile(
+_LIKELY_VALUE = lazy_pattern(
     rf"(\{{_\}}(?>:\{{_\}})*+|(?<==){_NAME}|(?<='){_NAME}(?=')|(?<=^\[){_NAME}(?=\])|(?<=\}} ){_UNIT}"
     rf"|(?<![\w.-])(?:null|nil|None|(?:{_HOST}|localhost):\{{_\}}|(?<=.){_HOST})(?![\w-]|\.\w| ?=))"
 )
@@ -70,24 +71,24 @@ _SPACED_NAME = (
 )
 _LONE_PHRASE = r"(?<![\w}])[^\W\d_A-Za-z]++(?![\w{])"  # One that touches a value is the wording of an event.
 # The key of a pair is no value.
-_WORD_OR_HOLE = re.compile(rf"(\{{_\}}|(?<![.-])(?:{_SPACED_NAME}|{_LONE_PHRASE}))(?! ?=)")
-_OPTIONAL = re.compile(r"((?<=[(\[])(?:\{_\}|\.\.\.)?(?=[)\]]))")  # the inside of `()`, `({_})` or `[...]`
-_SHORT_LIST = re.compile(r"(?<=\[)([^\[\]]*+)(?=\])")  # the inside of `[ann]`
+_WORD_OR_HOLE = lazy_pattern(rf"(\{{_\}}|(?<![.-])(?:{_SPACED_NAME}|{_LONE_PHRASE}))(?! ?=)")
+_OPTIONAL = lazy_pattern(r"((?<=[(\[])(?:\{_\}|\.\.\.)?(?=[)\]]))")  # the inside of `()`, `({_})` or `[...]`
+_SHORT_LIST = lazy_pattern(r"(?<=\[)([^\[\]]*+)(?=\])")  # the inside of `[ann]`
 # Anything between spaces, except a pair such as `a=b` and a sentence without spaces
-_TOKEN = re.compile(rf"(?<!\S)([^\s={_UNSPACED}]++)(?!\S| =)")
-_QUOTED = re.compile(r"(?<=(?<!\w)')([^'\s][^']*+)(?='(?!\w))")  # the inside of `'disk full'`; `can't` opens none
+_TOKEN = lazy_pattern(rf"(?<!\S)([^\s={_UNSPACED}]++)(?!\S| =)")
+_QUOTED = lazy_pattern(r"(?<=(?<!\w)')([^'\s][^']*+)(?='(?!\w))")  # the inside of `'disk full'`; `can't` opens none
 # The value of a pair, or the referrer or the user agent in an access log.
-_QUOTED_VALUE = re.compile(r"(?:(?<==')|(?<=' ')|(?<= ')(?=-'|\{_\}))((?>(?!\.\.\.)[^'])++)(?='(?!\w))")
-_PLAIN_WORD = re.compile(r"\W*+[^\W\d_]++\W*+")  # `done` or `(done):`
-_PARTLY_MASKED = re.compile(r"(?<= )(?:\{_\}:\w++|[\w.+-]++:\{_\})(?!\S)")  # `{_}:all` or `curl:{_}`
-_LOGGER = re.compile(r"\w++(?:\.\w++){2,}")  # `org.example.Server`
-_FIXED_WORD = re.compile(r"[^\W\d_]{2,}")  # two or more letters
+_QUOTED_VALUE = lazy_pattern(r"(?:(?<==')|(?<=' ')|(?<= ')(?=-'|\{_\}))((?>(?!\.\.\.)[^'])++)(?='(?!\w))")
+_PLAIN_WORD = lazy_pattern(r"\W*+[^\W\d_]++\W*+")  # `done` or `(done):`
+_PARTLY_MASKED = lazy_pattern(r"(?<= )(?:\{_\}:\w++|[\w.+-]++:\{_\})(?!\S)")  # `{_}:all` or `curl:{_}`
+_LOGGER = lazy_pattern(r"\w++(?:\.\w++){2,}")  # `org.example.Server`
+_FIXED_WORD = lazy_pattern(r"[^\W\d_]{2,}")  # two or more letters
 # `left` in `101:left` or `left101`. The letters in `8f2c`, `30ms` and `x7kq2` are no words.
-_GLUED_WORD = re.compile(r"((?<![^\W_])[^\W\d_]{2,}+(?!\d)|(?![a-fA-F]++(?![^\W\d_]))[^\W\d_]{4,}+)")
-_ALPHANUMERIC_SPAN = re.compile(r"[^\W_](?:.*[^\W_])?")  # `10.0.0.1` in `:10.0.0.1/`
-_RANDOM_ID = re.compile(r"[\da-fA-F:-]{8,}|[^\W_]*\d[^\W\d_]+\d[^\W_]*")  # `3fa9-beef-77c1` or `x7kqzt2`
-_HEX_LETTERS = re.compile(r"[a-fA-F]{2}|[a-fA-F]{4}|[a-fA-F]{8,}")  # in `0a:ff` or `fe80::abcd`, but not `added`
-_PARTICIPLE = re.compile(r"[a-z](?:ed|ing)\W*$")  # the end of `started` or `stopping.`
+_GLUED_WORD = lazy_pattern(r"((?<![^\W_])[^\W\d_]{2,}+(?!\d)|(?![a-fA-F]++(?![^\W\d_]))[^\W\d_]{4,}+)")
+_ALPHANUMERIC_SPAN = lazy_pattern(r"[^\W_](?:.*[^\W_])?")  # `10.0.0.1` in `:10.0.0.1/`
+_RANDOM_ID = lazy_pattern(r"[\da-fA-F:-]{8,}|[^\W_]*\d[^\W\d_]+\d[^\W_]*")  # `3fa9-beef-77c1` or `x7kqzt2`
+_HEX_LETTERS = lazy_pattern(r"[a-fA-F]{2}|[a-fA-F]{4}|[a-fA-F]{8,}")  # in `0a:ff` or `fe80::abcd`, but not `added`
+_PARTICIPLE = lazy_pattern(r"[a-z](?:ed|ing)\W*$")  # the end of `started` or `stopping.`
 
 Groups = dict[str, list[str]]  # the masked messages of each template
 Values = set[tuple[str, str]]  # the words that became holes, each after the word before it
