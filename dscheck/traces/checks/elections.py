@@ -387,10 +387,11 @@ class _Node:
             current.confirmed = status.at
             current.records_term |= status.term is not None
         else:
-            for ended in self._pop_leaderships(group, everywhere=group is None and resigns):
-                ended.end = status.at
-                ended.resigns = resigns
-                ended.steps_down = not leads
+            if was_leading:
+                for ended in self._pop_leaderships(group, everywhere=group is None and resigns):
+                    ended.end = status.at
+                    ended.resigns = resigns
+                    ended.steps_down = not leads
             if leads:
                 self._shared_terms[group] = last
                 self._leaderships[group] = Leadership(self.name, term, status.term is not None, status.at, status.at)

@@ -97,9 +97,10 @@ MESSAGE_CHECKS = (causality.CHECK, delivery.CHECK, clock_bounds.CHECK, could_pre
 
 
 def _naming_a_leader(events: Sequence[Event]) -> Marks:
-    selected = packed(events).with_other_fields((REPORTED_LEADER,))
-    for at in np.flatnonzero(selected).tolist():
-        selected[at] = events[at].other.get(REPORTED_LEADER) not in (None, "")
+    columns = packed(events)
+    selected = columns.with_other_fields((REPORTED_LEADER,))
+    if selected.any():
+        selected[selected] = [name not in (None, "") for name in columns.field_values(REPORTED_LEADER)[selected]]
     return selected
 
 

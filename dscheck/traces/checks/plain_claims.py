@@ -12,7 +12,7 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import CRASH, Trace, marks_observation
 from dscheck.traces.events.header_fields import is_plain
-from dscheck.traces.events.packed_events import SharedFields, packed
+from dscheck.traces.events.packed_events import CodedColumn, SharedFields, packed
 from dscheck.traces.events.stated_meanings import STATED_MEANINGS
 from dscheck.traces.exclusion.logged_holds import without_holds
 from dscheck.traces.exclusion.regular_locks import lock_codes
@@ -112,11 +112,12 @@ def _with_claimed_terms(trace: Trace) -> Trace:
     has_role = events.marks("role")
     if (has_role == events.marks("term")).all():
         return trace
-    terms = [None, *sorted(term for term in events.distinct("term") if term is not None)]
+    logged = events.column("term")
+    terms = [None, *sorted({term for term in logged if term is not None})]
     rank = {term: at for at, term in enumerate(terms)}
     columns = columns_of(trace)
-    own = events.map_rows(lambda row: rank[row.term], np.int64)
+    own = np.fromiter(map(rank.__getitem__, logged), np.int64)
     offsets = columns.node * len(terms)  # They restart the running maximum at each node.
     highest = (np.maximum.accumulate(own[columns.index] + offsets) - offsets)[columns.row]
     choices = np.where(has_role, np.where(own > 0, own, highest), 0)
-    return replace(trace, events=events.with_rows(choices, [{"term": term} for term in terms]))
+    return replace(trace, events=events.changed(term=CodedColumn(choices, terms).values()))

@@ -35,9 +35,9 @@ from dscheck.traces.checks.elections import (
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
+from dscheck.traces.events.event import GROUP_NAMES, NOTHING, RESIGNED, Trace
 from dscheck.traces.events.header_fields import header_value, is_exact, is_plain
-from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.exclusion.checker import Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.holder_order import with_order_of_lines, with_reliable_causes
 from dscheck.traces.exclusion.sections import Section
@@ -513,7 +513,8 @@ class _Checker:
         leaders = self._leaders_without_term
         seen: dict[tuple[str, str | None, str], str] = {}
         events = self._trace.events
-        may_have_label = marks_of(events, "group") | marks_of(events, "other") | marks_of(events, "variables")
+        may_have_label = marks_of(events, "group") | marks_of(events, "variables")
+        may_have_label |= packed(events).with_other_fields(GROUP_NAMES)
         for status in (status for status in self._statuses if may_have_label[status.at]):
             event = events[status.at]
             for name, value in group_labels(event) if status.node in leaders and status.role is not None else ():

@@ -25,10 +25,13 @@ def contested_claims(trace: Trace, nodes: Collection[str]) -> Iterator[tuple[int
     """
     events = packed(trace.events)
     order = columns_of(trace).index
-    is_claim = at_nodes(events, frozenset(nodes)) & (events.marks("role") | events.marks("holds"))
+    leading_roles = {role for role in events.distinct("role") if role is not None and is_leader(role) is not False}
+    roles = events.map_rows(lambda row: row.role in leading_roles, bool)
+    if (roles & ~events.marks("term")).any():  # Only then do the other roles matter.
+        roles = events.marks("role")
+    is_claim = at_nodes(events, frozenset(nodes)) & (roles | events.marks("holds"))
     claims = order[is_claim[order]]
     columns = (events.column_at(name, claims) for name in ("node", "role", "term", "lock", "holds"))
-    leading_roles = {role for role in events.distinct("role") if role is not None and is_leader(role) is not False}
     led: dict[tuple[str, int | None], int] = {}  # for a node and a term, the latest event in which it leads
     held: defaultdict[str, dict[str | None, int]] = defaultdict(dict)  # for a node, the open acquire of each lock
     for at, node, role, term, lock, holds in zip(claims.tolist(), *columns, strict=True):

@@ -148,7 +148,7 @@ def _latest(events: PackedEvents, position: int, name: str) -> list[Event]:
     if name == "token" or not _values(event, name):  # The highest token of the same lock is always cited.
         return []
     if name == "term":  # A node that logs only its victories has no term of its own to continue.
-        candidates = np.argsort(events.map_rows(lambda row: row.term or 0, object), kind="stable")
+        candidates = np.argsort(np.where(events.marks("term"), events.numbers("term"), 0), kind="stable")
     else:
         candidates = np.flatnonzero(at_nodes(events, [event.node])[:position])
     latest = events.events_at(candidates[::-1][:_MAX_CANDIDATES].tolist())

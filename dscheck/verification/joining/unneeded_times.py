@@ -38,10 +38,11 @@ def _is_checked_without_times(trace: Trace, options: VerifyOptions) -> bool:
     events = packed(trace.events)
     if trace.has_header or trace.header.spec is not None:
         return False
+    if (events.map_rows(lambda row: row.role not in (None, "follower"), bool) & ~events.marks("term")).any():
+        return False
     for row in events.rows():
-        may_lead_without_term = row.role not in (None, "follower") and row.term is None
         is_timed = row.kind in OPERATION_KINDS or (row.kind == "recv" and options.skew is not None)
-        if may_lead_without_term or is_timed or row.holds is not None or row.action == FENCED.action:
+        if is_timed or row.holds is not None or row.action == FENCED.action:
             return False
     has_entries = events.with_other_fields([ENTRY]).any() or not BY_ACTION.keys().isdisjoint(events.distinct("action"))
     return bool(has_entries) or any(events.marks(field).any() for field in ("term", "lamport", "vector", "msg"))

@@ -178,7 +178,7 @@ def test_fast_decoder_agrees_with_the_general_decoder(text: str) -> None:
 
 
 def test_selected_events_can_be_extended() -> None:
-    events = [Event(node, seq, term=seq) for seq in (1, 2) for node in "ab"]
+    events = [Event(node, seq, lock=str(seq), term=seq) for seq in (1, 2) for node in "ab"]
     selected = PackedEvents(events).selected(np.array([3, 0]))
     selected.extend(events)
     assert list(selected) == [events[3], events[0], *events]

@@ -110,7 +110,7 @@ class CopiedLines:
             lengths = starts[copies + 1] - starts[copies]
             offsets = len(self._text) + lengths.cumsum() - lengths
             self._text += join_spans(library, text, starts[copies], starts[copies + 1] - 1)
-            self._columns.append((block.first_line + copies, kinds[copies], layouts[copies], offsets))
+            self._columns.append((block.first_line + copies.astype(np.int32), kinds[copies], layouts[copies], offsets))
 
     def _classified(self, library: ctypes.CDLL, block: LineBlock, text: Bytes) -> tuple[Numbers, Numbers, Numbers]:
         """Return the offset, the kind and the layout of each line."""

@@ -31,7 +31,6 @@ _MAX_CACHED_TEMPLATES = 1 << 14
 _MAX_LOOKAHEAD_BYTES = 64 << 20
 _EVENT_FIELDS = [field.name for field in dataclasses.fields(Event)]
 _LOCK = _EVENT_FIELDS.index("lock")
-_TERM = _EVENT_FIELDS.index("term")
 _event_fields = attrgetter(*_EVENT_FIELDS)
 
 
@@ -154,10 +153,13 @@ class _ScannedBlock:
         texts = self._scan.texts
         first_count = self._scan.cells[Column.FIRST_COUNT]
         locks = _names(_used(cells[Column.LOCK], texts[Column.LOCK]))
+        templates = _used(cells[Column.TEMPLATE], self._templates)
+        # A term such as `2.0` stays in its template.
+        terms = np.array([ABSENT if one.term is None else one.term for one in templates.table])[templates.codes]
         return EventColumns(
             file=self._file,
             first_line=self._block.first_line + start,
-            templates=_filled(_used(cells[Column.TEMPLATE], self._templates), locks, cells[Column.TERM]),
+            templates=_filled(templates, locks),
             keys=_used(cells[Column.KEY], texts[Column.KEY]),
             values=_used(cells[Column.VALUE], texts[Column.VALUE]),
             operations=_names(_used(cells[Column.OPERATION], texts[Column.OPERATION])),
@@ -167,25 +169,24 @@ class _ScannedBlock:
             seq=cells[Column.SEQUENCE],
             time=cells[Column.TIME],
             lamport=cells[Column.LAMPORT],
+            term=np.where(cells[Column.TERM] == ABSENT, terms, cells[Column.TERM]),
             step=cells[Column.STEP],
             is_lossless=is_lossless,
         )
 
 
-def _filled(templates: CodedColumn, locks: CodedColumn, terms: Numbers) -> CodedColumn:
-    """Copy the templates for each lock and term, in place of their placeholders. That is much faster than parsing."""
-    if not locks.table and (terms == ABSENT).all():
+def _filled(templates: CodedColumn, locks: CodedColumn) -> CodedColumn:
+    """Copy the templates for each lock, in place of its placeholder. That is much faster than parsing."""
+    if not locks.table:
         return templates
-    codes, firsts = dense_codes([templates.codes, locks.codes + 1, np.unique(terms, return_inverse=True)[1]])
-    combinations = zip(*(column[firsts].tolist() for column in (templates.codes, locks.codes, terms)), strict=True)
+    codes, firsts = dense_codes([templates.codes, locks.codes + 1])
+    combinations = zip(templates.codes[firsts].tolist(), locks.codes[firsts].tolist(), strict=True)
     values = list(map(_event_fields, templates.table))
     events = []
-    for template, lock, term in combinations:
+    for template, lock in combinations:
         own = list(values[template])
         if lock >= 0:
             own[_LOCK] = locks.table[lock]
-        if term != ABSENT:
-            own[_TERM] = term
         events.append(Event(*own))
     return CodedColumn(codes, events)
 

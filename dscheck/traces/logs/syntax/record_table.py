@@ -122,7 +122,7 @@ class RecordTable(Generic[_Example]):
         self._unusual = unusual
         alone = [at for at, one in enumerate(examples) if one.copies is None]
         groups = [(at, one.copies) for at, one in enumerate(examples) if one.copies is not None]
-        numbers = [np.array([examples[at].number for at in alone], np.int64)]
+        numbers = [np.array([examples[at].number for at in alone], np.int32)]
         owners = [np.array(alone, np.int32)]
         rows = [np.full(len(alone), -1, np.int32)]
         for at, copies in groups:

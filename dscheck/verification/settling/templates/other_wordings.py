@@ -108,6 +108,8 @@ def as_event(member: Sampled, meaning: Meaning, words: dict[str, str]) -> Altern
 def respelt(own: Word, member: Sampled) -> str | None:
     """Return a template with the capitals of a line, if only these keep it from matching."""
     line, pattern = member.sentence.texts[0], own.template.exact
+    if own.literal.lower() not in line.lower():  # This spares compiling the pattern again.
+        return None
     if (match := re.search(pattern.pattern, line, pattern.flags | re.IGNORECASE)) is None:
         return None
     spelt = {one.lower(): one for one in re.findall(r"\w+", match[0])}
