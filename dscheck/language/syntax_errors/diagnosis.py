@@ -6,6 +6,7 @@ from dataclasses import replace
 from lark import Lark, UnexpectedToken
 
 from dscheck.base.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.odd_characters import odd_character_advice
 from dscheck.base.source import Span
 from dscheck.language.block_options import OPTIONS, unknown_option
 from dscheck.language.grammar.indentation import DEDENT, INDENT, NEWLINE, QUANTIFIERS
@@ -239,7 +240,8 @@ def _diagnose_character(lark: Lark, text: str, chunk: Chunk, at: int) -> Diagnos
         f"{name} is not allowed here",
         Span(at, at + 1),
         "invalid character",
-        help=_ADVICE.get(
+        help=odd_character_advice(text[at : at + len(r"\xfc")])
+        or _ADVICE.get(
             character, "names are made of the letters A to Z, digits and `_`" if character.isalpha() else ""
         ),
         fix=None if character.isalpha() or character == "@" else if_all_parses(lark, text, chunk, removal),

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from dscheck.base.diagnostics import Diagnostic, Fix, Label
 from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.base.odd_characters import odd_character_advice
 from dscheck.base.source import Span
 from dscheck.base.wording import closest
 from dscheck.language import syntax
@@ -176,6 +177,8 @@ def not_a_declaration(text: str, chunk: Chunk) -> Diagnostic | None:
     if chunk.word in DECLARATIONS or RULE_DECLARATION.match(text, start):
         return None
     span = Span(start, start + max(len(chunk.word), 1))
+    if advice := odd_character_advice(text[start : span.end + 1]):
+        return Diagnostic("DS0116", "expected a declaration", span, "not a declaration", help=advice)
     if is_rule_file(text):
         advice = 'write `event NAME = "its words in the log"` or `rule NAME: FORMULA`'
         if chunk.word == "as":

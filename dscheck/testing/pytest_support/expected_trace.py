@@ -12,17 +12,16 @@ all files of one run: `trace = ["n1.log", "n2.log"]`, `trace = "n*.log"`, or a f
 import json
 import os
 import re
-import tomllib
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from dscheck.base.decoding import decoded
 from dscheck.base.diagnostics import SpecError, UserError
 from dscheck.base.options import setting_text
 from dscheck.base.record import record
+from dscheck.base.toml_files import read_toml
 from dscheck.base.wording import closest, listed
 from dscheck.cli.verify import check_options, parse_options
 from dscheck.host.terminal import dscheck_command
@@ -176,7 +175,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None, *, strict
 def is_other_toml(path: Path) -> bool:
     """Return whether a file is intact TOML with a foreign key, and none that resembles a typical one of a sidecar."""
     try:
-        table = tomllib.loads(decoded(path.read_bytes()))
+        table = read_toml(path)
     except (OSError, ValueError):
         return False
     return not table.keys() <= set(KEYS) and not any(closest(key.lower(), _TYPICAL_KEYS, _SIMILARITY) for key in table)
@@ -270,8 +269,8 @@ def _model_beside(shown: Path, model: str) -> str:
 
 def _sidecar(path: Path, shown: Path) -> dict[str, Any]:
     try:
-        table = tomllib.loads(decoded(path.read_bytes()))
-    except tomllib.TOMLDecodeError as error:
+        table = read_toml(path)
+    except ValueError as error:
         raise WrongSidecar(f"{shown} is not valid TOML: {error}") from None
     for name in _TABLES:
         if isinstance(table.get(name), dict):

@@ -100,6 +100,7 @@ _MAPPED = frozenset({*LOG_FORMATS, "shiviz", "csv"})  # These apply a whole mapp
 _CONTROL = lazy_pattern(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
 _MULTILINE_JSON = lazy_pattern(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')  # a pretty-printed object, `[[` or `[]`
+_PASTED_JSON = lazy_pattern(r"(?:```|//).*\n\s*\[\s*\{ *\n")  # after a Markdown fence or a comment
 _BY_NAME = {reader.name: reader for reader in READERS}
 
 
@@ -160,6 +161,9 @@ def _require_lines_of_text(source: Source, *, allows_any_json: bool = False) -> 
     elif not allows_any_json and _MULTILINE_JSON.match(head):
         content = "JSON, but not one object per line"
         remedy = f"write one object per line, as `jq -c` does, or pass --from with one of {', '.join(_BY_NAME)}"
+    elif _PASTED_JSON.match(head):
+        content = "JSON, but its first line is not"
+        remedy = "remove the comment or the Markdown fence"
     else:
         return
     raise TraceError(Place(source.name, 0), f"the format is not recognized: the file is {content}", remedy)
@@ -278,6 +282,8 @@ def _read_with(reader: Reader, why: str, source: Source, name: str | None, optio
                 for trace in traces
             ]
     except TraceError as error:
+        if options.mapping is not None and not options.mapping.strip():
+            note = f"the mapping {options.mapping_file} is empty"
         raise type(error)(error.place, error.message, "\n".join(filter(None, (note, error.help))), why) from None
     return tuple(replace(trace, notes=(note, *trace.notes)) if note else trace for trace in traces)
 

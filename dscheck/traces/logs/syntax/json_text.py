@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import count
 from typing import Any, NoReturn
 
+from dscheck.base.odd_characters import odd_character_advice
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.events.recorded_values import exact_number, fast_decode, frozen
@@ -157,7 +158,7 @@ def _trace_error(error: Exception, file: str, line: int) -> TraceError:
         return TraceError(Place(file, line), message)
     rest, problem = error.doc[error.pos :], error.msg.lower().removesuffix(" starting at")
     here = shortened(rest.split("\n", 1)[0], 30)
-    remedy = CUT_OFF if problem == "unterminated string" or not rest.strip() else ""
+    remedy = CUT_OFF if problem == "unterminated string" or not rest.strip() else odd_character_advice(rest[:4])
     return TraceError(
         Place(file, line + error.lineno - 1), f"not JSON: {problem} at column {error.colno}: {here}", remedy
     )

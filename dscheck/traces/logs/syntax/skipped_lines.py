@@ -7,13 +7,16 @@ trace from being accepted: the violation may be in that line.
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import field, replace
 from typing import Any
+from unicodedata import normalize
 
 from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.base.odd_characters import odd_character_advice
 from dscheck.base.record import mutable
 from dscheck.base.wording import counted
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, FileOrigins, LineCounts, Place, Trace
+from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.logs.syntax.files.sources import Source, plain_text
 from dscheck.traces.logs.syntax.json_text import CUT_OFF
 from dscheck.traces.logs.syntax.origins import WRITER, ScopedName
@@ -101,11 +104,21 @@ def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted:
     skipped = SkippedLines(source.name, permitted=permitted)
     for line, problem, cause in source.doubts:
         skipped.doubt(line, problem, cause)
-    *earlier, last = map(skipped.attach_to, traces)
+    *earlier, last = map(_with_note_on_twin_names, map(skipped.attach_to, traces))
     if source.unterminated_line and last.edges.ending != "part":
         last = replace(last, edges=replace(last.edges, last_line=source.last_text, ending="open"))
     first, *later = (*earlier, last)
     return [replace(first, edges=replace(first.edges, first_line=source.head.partition("\n")[0])), *later]
+
+
+def _with_note_on_twin_names(trace: Trace) -> Trace:
+    """Warn of two nodes whose names look the same. They stay apart, since a program compares names byte by byte."""
+    nodes = nodes_in(trace.events)
+    twins = [node for node in nodes if (composed := normalize("NFC", node)) != node and composed in nodes]
+    if not twins:
+        return trace
+    note = f"Two nodes are called {twins[0]}: one has its accents as separate characters, as macOS writes them."
+    return replace(trace, notes=(*trace.notes, note))
 
 
 class SkippedLines:
@@ -273,7 +286,9 @@ class SkippedLines:
     def add_damaged(self, line: int, text: str) -> None:
         """Count a record that does not parse."""
         self.add(line)
-        self.doubt_text(line, f"is a damaged record: {shortened(text)}", text)
+        advice = odd_character_advice(text.strip("\0"))  # A crash leaves zero bytes around a line.
+        cause = f" ({advice})" if advice else ""
+        self.doubt_text(line, f"is a damaged record: {shortened(text)}{cause}", text)
 
     def add_partial_match(self, line: int, text: str) -> None:
         """Count a line of which the user's pattern matches only a part. Permission to skip does not cover it."""

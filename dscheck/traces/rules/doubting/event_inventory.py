@@ -4,6 +4,7 @@ A rule about an event that never occurs holds for no reason in the run. Mostly a
 """
 
 from functools import cached_property
+from unicodedata import is_normalized
 
 from dscheck.language.findings import nearest
 from dscheck.language.rules.terms import (
@@ -67,6 +68,8 @@ class EventInventory:
         texts = [template.text for template in self._rules.templates if template.event == name]
         if texts:
             near = next(filter(None, map(self._facts.similar_lines.nearest, texts)), "")
+            if near and is_normalized("NFC", near) != is_normalized("NFC", "".join(texts)):
+                return f'The nearest template of the log is "{near}". One of the two has decomposed accents.'
             return f'The nearest template of the log is "{near}".' if near else "No line is similar."
         names = self._reading.log.names()
         if near := nearest(name, names) or "":

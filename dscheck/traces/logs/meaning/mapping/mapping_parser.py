@@ -7,6 +7,7 @@ from functools import lru_cache
 from textwrap import dedent
 from typing import Any
 
+from dscheck.base.odd_characters import odd_character_advice
 from dscheck.base.wording import hint
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ENTRY, Place
@@ -138,7 +139,7 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
             continue
         match = _LINE.fullmatch(line)
         if match is None:
-            raise TraceError(place, f"expected `field = path`, found {shortened(line)}")
+            raise TraceError(place, f"expected `field = path`, found {shortened(line)}", odd_character_advice(line))
         name = match["name"]
         value = match["value"]
         if name in _SETTINGS:

@@ -1,0 +1,102 @@
+"""Every kind of input file, as other programs save it: the result is the same, or the message names the cause."""
+
+import json
+import unicodedata
+from pathlib import Path
+
+import pytest
+
+from dscheck.base.toml_files import read_toml
+from dscheck.cli.commands import run
+
+WORDS = ("--word", "worker {node} grabs=acquire", "--word", "worker {node} frees=release")
+HOLDS = [("Köln", True), ("Köln", False), ("Bonn", True), ("Bonn", False)]
+RECORDS = [{"node": node, "lock": "L", "hold": hold, "ts": time} for time, (node, hold) in enumerate(HOLDS)]
+# By name, the text of a healthy file, and the command that reads it.
+FILES = {
+    "spec.dsc": ("# Zähler\nprotocol P\n\nprocess A:\n    var n: 0..1 = 0\n\ninvariant small: A.n < 1\n", ("check",)),
+    "rules.dsc": (
+        '# Aufträge\nevent done = "finished job {id}"\nrule once: forall a, b in done: a.id == b.id implies a == b\n',
+        ("verify", "jobs.log", "--rules"),
+    ),
+    "roles.map": ("# Führer\nnode = id\nterm = round\nrole = mode\n", ("verify", "roles.log", "--mapping")),
+    "words.log": (
+        "".join(f"10:00:0{r['ts']} worker {r['node']} {'grabs' if r['hold'] else 'frees'} it\n" for r in RECORDS),
+        ("verify", *WORDS),
+    ),
+    "pairs.log": ("".join("node={node} lock=L hold={hold} ts={ts}\n".format(**r) for r in RECORDS), ("verify",)),
+    "table.csv": ("node,lock,hold,ts\n" + "".join("{node},L,{hold},{ts}\n".format(**r) for r in RECORDS), ("verify",)),
+    "lines.jsonl": ("".join(json.dumps(record, ensure_ascii=False) + "\n" for record in RECORDS), ("verify",)),
+    "array.json": (json.dumps(RECORDS, ensure_ascii=False, indent=1) + "\n", ("verify",)),
+}
+LOGS = [name for name in FILES if not name.endswith((".dsc", ".map"))]
+
+
+@pytest.fixture
+def result_of(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    Path("jobs.log").write_text("finished job 1\nfinished job 2\n", "utf-8")
+    roles = [{"id": "a", "mode": "leader", "round": 1}, {"id": "b", "mode": "leader", "round": 2}]
+    Path("roles.log").write_text("".join(json.dumps(role) + "\n" for role in roles), "utf-8")
+
+    def result(name, data):
+        Path(name).write_bytes(data)
+        code = run([*FILES[name][1], name])
+        return code, " ".join("".join(capsys.readouterr()).split())
+
+    return result
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", FILES)
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+def test_a_byte_order_mark_names_the_encoding(result_of, name, encoding):
+    assert result_of(name, ("\ufeff" + FILES[name][0]).replace("\n", "\r\n").encode(encoding))[0] == 0
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", FILES)
+def test_a_code_page_is_read_except_in_json(result_of, name):
+    code, output = result_of(name, FILES[name][0].encode("cp1252"))
+    assert (code != 0 and "not UTF-8" in output) if "json" in name else code == 0
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", FILES)
+@pytest.mark.parametrize("encoding", ["utf-32", "utf-16-le"])
+def test_an_unread_encoding_is_named(result_of, name, encoding):
+    code, output = result_of(name, FILES[name][0].encode(encoding))
+    assert code == 2
+    assert "UTF-32" in output
+
+
+@pytest.mark.parametrize("name", LOGS)
+def test_a_line_appended_in_utf_8_prevents_a_pass(result_of, name):
+    text = FILES[name][0]
+    assert result_of(name, text.encode("utf-16") + text.splitlines(keepends=True)[-2].encode())[0] in (2, 3)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("name", "text", "cause"),
+    [
+        ("spec.dsc", "protocol Caf\\xe9\n", "not UTF-8"),
+        ("rules.dsc", FILES["rules.dsc"][0].replace("rule ", "rule\xa0"), "no-break space"),
+        ("rules.dsc", FILES["rules.dsc"][0].replace("rule ", "\x1b[1mrule "), "colour codes"),
+        ("roles.map", "", "is empty"),
+        ("array.json", "// exported\n" + FILES["array.json"][0], "comment"),
+        ("words.log", FILES["words.log"][0].replace("ö", unicodedata.normalize("NFD", "ö"), 1), "accents"),
+    ],
+)
+def test_an_invisible_cause_is_named(result_of, name, text, cause):
+    assert cause in result_of(name, text.encode())[1]
+
+
+def test_toml_is_decoded_like_any_other_file(tmp_path):
+    path = tmp_path / "a.toml"
+    for encoding in ("utf-8-sig", "utf-16", "cp1252"):
+        path.write_bytes("# Führer\r\nruns = 1\r\n".encode(encoding))
+        assert read_toml(path) == {"runs": 1}
+    path.write_bytes('ready = "läuft"\n'.encode("cp1252"))
+    with pytest.raises(ValueError, match="not UTF-8"):
+        read_toml(path)
