@@ -109,6 +109,17 @@ def test_copies_are_read_as_their_lines_would_be(tmp_path, seeds):
     assert sum(share > 0.4 for share in shares) > len(seeds) / 3
 
 
+@pytest.mark.parametrize("tenant", ["{}", "{}7", "é{}"])
+def test_joined_captures_are_copied(tmp_path, tenant):
+    names = [f"{first}x{second}" for first in "ghij" for second in "klmnop"]
+    lines = (f"P1 {verb} {lock} of {tenant.format(lock[::-1])}\n" for lock in names for verb in ("takes", "frees"))
+    (file := tmp_path / "run.log").write_text("".join(lines), "utf-8")
+    words = {"{node} takes {lock} of {lock}": "acquire", "{node} frees {lock} of {lock}": "release"}
+    records, share, reported = read_under(AT_ONCE, str(file), words)
+    assert (records, 0, reported) == read_under(NEVER, str(file), words)
+    assert share > 0.5 or not tenant.isascii()
+
+
 @pytest.mark.parametrize("text", ["[1]", "[1, 0,2]", "[01, 2]", f"[{'9' * 19}, 0]"])
 def test_usual_list_is_read_like_one_with_more_spaces(text):
     assert clock_in_text(text) == clock_in_text(text.replace("[", "[ ")) is not None

@@ -15,6 +15,7 @@ from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
+from itertools import takewhile
 from typing import Any, NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -122,16 +123,15 @@ class LinePlans:
         read, written = self._read(line, converts=True), self._written_parts(line)
         if read is None or written is None:
             return None
-        cuts, spans = {}, {}
+        cuts: dict[str, Cut] = {}
+        spans: dict[str, Span] = {}
         for key in map(str, plan.parts):
-            found = _cut_of(plan, shape, key)
-            if isinstance(found, Narrowing):
-                return found
-            if found:
-                cuts[key], spans[key] = found
+            if found := _cut_of(plan, shape, key):
+                cuts[key] = found[0]
+                spans.update(zip(found[0].parts, found[1], strict=True))
         # The experiment has had other names in their slots.
         texts = {key: line[slice(*_span_in_line(span, names))].decode() for key, span in spans.items()}
-        predicted = {key: cut.values([texts[key]])[0] for key, cut in cuts.items()}
+        predicted = {key: cut.values(*([texts[part]] for part in cut.parts))[0] for key, cut in cuts.items()}
         if repr(plan.parts | predicted) != repr(written[1]):
             return Narrowing(slots=range(len(names))) if names else None
         entry, example, _ = read
@@ -215,29 +215,45 @@ def _decoded(texts: list[str]) -> list[Any]:
     return list(fast_decode()(f"[{','.join(texts)}]"))
 
 
-def _cut_of(plan: ShapePlan, shape: Shape, key: str) -> tuple[Cut, Span] | Narrowing | None:
-    """Return how a part follows from a span of its frame, or None if it is constant."""
+def _cut_of(plan: ShapePlan, shape: Shape, key: str) -> tuple[Cut, list[Span]] | None:
+    """Return how a part follows from some spans of its frame, or None if it is constant."""
     text, places = plan.pieces_of(key, shape)
     if not places:
         return None
     line = shape.matrix[0].tobytes()
     cut = Cut(key, convert=None if isinstance(plan.parts[key], str) else _decoded)
     if cut.convert and (span := _object_span(line, places[0][1], text)):
-        return cut, span
+        return cut, [span]
     escaped = json.dumps(text.decode("latin-1"), ensure_ascii=False)[1:-1].encode("latin-1")
     if escaped != text and line.count(escaped) == 1 and 0 <= places[0][1] - line.index(escaped) < len(escaped):
-        return cut._replace(is_escaped=True), (line.index(escaped), line.index(escaped) + len(escaped))
-    shift = places[-1][1] - places[-1][0]
-    start, end = places[0][0], places[-1][0] + 1
-    apart = [column for position, column in places if column - position != shift]
-    if apart or line[start + shift : end + shift] != text[start:end]:  # as in a joined capture
-        apart = apart or [column for _, column in places]
-        slots = [line[at + 1] - FIRST_SLOT for at in apart if line[at] == SlotKind.WORD]
-        return Narrowing(slots=slots) if slots else Narrowing(columns=apart)
+        return cut._replace(is_escaped=True), [(line.index(escaped), line.index(escaped) + len(escaped))]
+    return _cut_in_pieces(cut, text, places, shape.masked, line)
+
+
+def _cut_in_pieces(
+    cut: Cut, text: bytes, places: Sequence[tuple[int, int]], masked: bytes, line: bytes
+) -> tuple[Cut, list[Span]]:
+    """Complete a cut with a span for the first piece of a text that its line has too, and cut the rest likewise.
+
+    Args:
+        places: for each varying byte of the text, its position there and in the line.
+    """
+    start, column = places[0]
+    shift = column - start
+
+    def is_in_piece(place: tuple[int, int]) -> bool:
+        return place[1] - place[0] == shift and line[column : place[1]] == text[start : place[0]]
+
+    count = len(list(takewhile(is_in_piece, places)))
+    end = places[count - 1][0] + 1
     # A span that includes the constant text lets frames of other lengths share one cut.
-    start = 0 if shape.masked[: start + shift].endswith(text[:start]) else start
-    end = len(text) if shape.masked[end + shift :].startswith(text[end:]) else end
-    return cut._replace(prefix=text[:start].decode(), suffix=text[end:].decode()), (start + shift, end + shift)
+    start = 0 if masked[:column].endswith(text[:start]) else start
+    cut = cut._replace(prefix=text[:start].decode())
+    if further := [(position - end, at) for position, at in places[count:]]:  # as in a joined capture
+        rest, spans = _cut_in_pieces(Cut(f"{cut.part}\0"), text[end:], further, masked, line)
+        return cut._replace(rest=rest), [(start + shift, end + shift), *spans]
+    end = len(text) if masked[end + shift :].startswith(text[end:]) else end
+    return cut._replace(suffix=text[end:].decode()), [(start + shift, end + shift)]
 
 
 def _object_span(data: bytes, inside: int, spelled: bytes) -> Span | None:

@@ -9,9 +9,10 @@ One *example* stands for all its copies. They keep only their text, from which a
 import ctypes
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from functools import cached_property
+from operator import add
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
-from dscheck.traces.events.arrays import Bytes, Matrix, Numbers, np
+from dscheck.traces.events.arrays import Bytes, Matrix, Numbers, dense_codes, np
 from dscheck.traces.events.packed_events import CodedColumn, Numbering
 from dscheck.traces.events.recorded_values import fast_decode
 from dscheck.traces.events.suites import LineNumbers
@@ -27,6 +28,7 @@ class Cut(NamedTuple):
     Attributes:
         is_escaped: the span lies within a string of JSON.
         own_time: if the value is the time of a container runtime, the cut of the line's own, which corrects it.
+        rest: the cut of the further text, if several spans are joined before `convert` applies.
     """
 
     part: str
@@ -35,13 +37,21 @@ class Cut(NamedTuple):
     convert: Conversion | None = None
     is_escaped: bool = False
     own_time: "Cut | None" = None
+    rest: "Cut | None" = None
 
-    def values(self, texts: list[str]) -> list[Any]:
-        """Return the values for some texts of that span."""
+    @property
+    def parts(self) -> list[str]:
+        """The names of its spans."""
+        return [self.part, *(self.rest.parts if self.rest else ())]
+
+    def values(self, texts: list[str], *further: list[str]) -> list[Any]:
+        """Return the values for some texts of each of its spans."""
         if self.is_escaped:
             texts = fast_decode()('["' + '","'.join(texts) + '"]')
         if self.prefix or self.suffix:
             texts = [f"{self.prefix}{text}{self.suffix}" for text in texts]
+        if self.rest:
+            texts = list(map(add, texts, self.rest.values(*further)))
         return self.convert(texts) if self.convert else texts
 
 
@@ -67,14 +77,15 @@ class CopiedText(NamedTuple):
             both = (self.column(one, rows).values() for one in (cut._replace(own_time=None), cut.own_time))
             return CodedColumn.of(times_of_writing(*both))
         offsets = self.starts[rows]
-        starts, ends = (offsets + column[self.layouts[rows]] for column in self.spans[cut.part].T)
-        codes, firsts = number_spans(self.library, self.text, starts, ends)
-        texts = join_spans(self.library, self.text, starts[firsts], ends[firsts]).decode().split("\n")[:-1]
-        return CodedColumn(codes, cut.values(texts))
+        bounds = [[offsets + column[self.layouts[rows]] for column in self.spans[part].T] for part in cut.parts]
+        numbered = [number_spans(self.library, self.text, starts, ends) for starts, ends in bounds]
+        codes, firsts = dense_codes([codes for codes, _ in numbered]) if cut.rest else numbered[0]
+        joined = (join_spans(self.library, self.text, starts[firsts], ends[firsts]) for starts, ends in bounds)
+        return CodedColumn(codes, cut.values(*(texts.decode().split("\n")[:-1] for texts in joined)))
 
     def value(self, cut: Cut, row: int) -> Any:
         """Return a value of one line."""
-        if cut.own_time:
+        if cut.own_time or cut.rest:
             return self.column(cut, np.array([row])).table[0]
         offset = self.starts.item(row)
         start, end = self.spans[cut.part][self.layouts.item(row)].tolist()
