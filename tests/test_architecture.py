@@ -178,6 +178,13 @@ def test_a_light_start_loads_nothing_heavy(arguments: list[str]) -> None:
 
 
 @pytest.mark.second_tier
+def test_the_build_hook_needs_only_the_build_requirements() -> None:
+    program = "import dscheck.build_hook; from dscheck.language.grammar import lark_grammar"
+    absent = {"click", "filelock", "msgspec", "networkx", "numpy", "psutil", "rich", "webencodings", "z3"}
+    assert not modules_loaded_by(["-c", program]) & absent
+
+
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["text", "json"])
 def test_checking_a_spec_loads_nothing_heavy(form: str) -> None:
     command = ["-m", "dscheck", "check", "specs/centralized_lock.dsc", "--check", "two", "--format", form]

@@ -7,11 +7,11 @@ names stay different.
 
 from collections.abc import Iterable, Iterator
 
-import webencodings
-
 
 def decoded_blocks(blocks: Iterable[bytes]) -> tuple[Iterator[str], str]:
     """Return the text of a stream without its byte-order mark, and the name of its encoding, such as `utf-16le`."""
+    import webencodings  # The build hook loads this module before any dependency is installed.
+
     texts, encoding = webencodings.iter_decode(blocks, "utf-8", "backslashreplace")
     return texts, encoding.name
 
