@@ -152,18 +152,22 @@ def statuses_in(trace: Trace) -> list[Status]:
     positions = order[relevant[order]]
     events = packed(trace.events)
     nodes, roles, terms = (events.column_at(name, positions) for name in ("node", "role", "term"))
+    nobody = _NOBODY.difference(trace.header.nodes, columns_of(trace).nodes)
+    leaders = events.field_values(REPORTED_LEADER)[positions].tolist()
     statuses = [
-        Status(*fields, None, "", None, False) for fields in zip(positions.tolist(), nodes, roles, terms, strict=True)
+        Status(at, node, role, term, None, "", None if leader is None else _reported(leader, nobody), False)
+        for at, node, role, term, leader in zip(positions.tolist(), nodes, roles, terms, leaders, strict=True)
     ]
     # Only an event with a further field, such as `shard=2`, has to be built.
-    has_details = events.marks("other") | events.marks("group") | events.marks("peer")
+    has_details = events.marks("other") & ~events.marks("role")
+    has_details |= events.with_other_fields((*GROUP_SYNONYMS, *_OF_LOGGER))
+    has_details |= events.marks("group") | events.marks("peer")
     ranks = has_details[positions].nonzero()[0]
     detailed = list(events.events_at(positions[ranks].tolist()))
     of_logger = {key for one in detailed if one.role and one.other for key in _OF_LOGGER if key in one.other}
     peer_keys = [key for key in PEER_SYNONYMS if key not in of_logger]
-    nobody = _NOBODY.difference(trace.header.nodes, columns_of(trace).nodes)
     for rank, one in zip(ranks.tolist(), detailed, strict=True):
-        statuses[rank] = Status(*statuses[rank][:4], *group_of(one), _reported(one, nobody), _is_heard(one, peer_keys))
+        statuses[rank] = Status(*statuses[rank][:4], *group_of(one), statuses[rank].reported, _is_heard(one, peer_keys))
     return statuses
 
 
@@ -270,9 +274,8 @@ def has_several_groups(statuses: Sequence[Status]) -> bool:
     return len({status.group for status in statuses} - {None}) > 1
 
 
-def _reported(event: Event, nobody: Collection[str]) -> str | None:
-    leader = event.other.get(REPORTED_LEADER)
-    return None if leader in (None, "") or (name := _as_name(leader)) in nobody else name
+def _reported(leader: object, nobody: Collection[str]) -> str | None:
+    return None if leader == "" or (name := _as_name(leader)) in nobody else name
 
 
 def group_of(event: Event) -> tuple[str | None, str]:

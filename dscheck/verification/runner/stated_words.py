@@ -34,7 +34,6 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.run_logs import KILL, has_run_log
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport
-from dscheck.verification.binding.declared.stated_events import kill_template
 from dscheck.verification.binding.declared.word_declarations import OF_EVERY_EVENT, option_of
 from dscheck.verification.binding.stated_systems import system_of, with_longer_mapping
 from dscheck.verification.inputs.validation import allows_recognition
@@ -58,6 +57,7 @@ def verify_with_words(sources: Sequence[str | Trace], options: VerifyOptions, ca
         raise WrongQuestion(problem, "capture the name in a template, as in --word 'worker={node} takes=acquire'")
     if options.rules is None:
         return _without_rules(sources, options, call, KILL)
+    from dscheck.verification.binding.declared.stated_events import kill_template
     from dscheck.verification.binding.rule_runs import has_separate_checks, rule_run_for, without_rule_constants
 
     rules = None

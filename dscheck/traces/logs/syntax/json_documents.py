@@ -61,11 +61,10 @@ def document_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine
     elif lists:
         yield from _records_below(cursor, (), lists)
     while not cursor.at_end():
-        yield _record(cursor, None)
+        yield _record(cursor, cursor.line, None)
 
 
-def _record(cursor: JsonCursor, owner: str | None) -> LoggedLine:
-    line = cursor.line
+def _record(cursor: JsonCursor, line: int, owner: str | None) -> LoggedLine:
     if not isinstance(cursor.value(), dict):
         raise TraceError(Place(cursor.file, line), "expected a JSON object", "write each event as an object with keys")
     text = limited_record(cursor.text[cursor.start_of_value : cursor.position].rstrip(), cursor.file, line)
@@ -75,8 +74,8 @@ def _record(cursor: JsonCursor, owner: str | None) -> LoggedLine:
 def _records_below(cursor: JsonCursor, path: Path, lists: Lists) -> Iterator[LoggedLine]:
     """Consume the value at a path, and yield the records of the lists within it."""
     if path in lists:
-        for _ in cursor.positions():
-            yield _record(cursor, lists[path])
+        for line in cursor.positions():
+            yield _record(cursor, line, lists[path])
     elif len(path) >= max(map(len, lists)) or not (cursor.at("{") or cursor.at("[")):
         cursor.value()
     elif cursor.at("{"):

@@ -14,6 +14,7 @@ from dscheck.traces.events.recorded_values import exact_number, fast_decode, fro
 CUT_OFF = "the file ends in the middle of a value; remove the incomplete record and close any open brackets"
 _ARRAY_START = re.compile(r"\s*\[\s*[{\]]")
 _SPACE = re.compile(r"[ \t\n\r]*")
+_COMMA = re.compile(f",{_SPACE.pattern}")
 _FAST_FROM = 2_000  # texts. For fewer, importing msgspec takes longer than it saves.
 _LONG = 100_000  # characters. A single text this long, such as a batch of an export, justifies the import.
 _parsed = count()  # counts the parsed texts, for `_FAST_FROM`
@@ -244,9 +245,11 @@ class JsonCursor:
             return
         while True:
             yield self.line
-            if self.take("]"):
+            if comma := _COMMA.match(self.text, self.position):  # This is faster than `take`.
+                self.position = comma.end()
+            elif self.take("]"):
                 return
-            if not self.take(","):
+            else:
                 raise self.wrong("expected , or ]")
 
     def members(self) -> Iterator[str]:

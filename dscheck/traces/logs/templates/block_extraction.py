@@ -21,7 +21,7 @@ from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
 from dscheck.traces.logs.syntax.files.sources import LineBlock
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM
 from dscheck.traces.logs.syntax.service_logs.log_lines import TEXT
-from dscheck.traces.logs.syntax.shapes import Shape
+from dscheck.traces.logs.syntax.shapes import VARYING, Shape
 from dscheck.traces.logs.templates.declared_blocks import (
     FieldNames,
     declared_matches,
@@ -34,7 +34,6 @@ from dscheck.traces.logs.templates.declared_blocks import (
 from dscheck.traces.logs.templates.extraction import (
     KEYS_OF_NAMES,
     MAX_EXAMPLES,
-    VARYING,
     Extraction,
     may_order,
     states_node,

@@ -24,11 +24,11 @@ from dscheck.traces.logs.meaning.stated_layout import stated_level
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import STREAM, WRAPPER
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER, is_meant_by
+from dscheck.traces.logs.syntax.shapes import VARYING
 from dscheck.traces.logs.syntax.signals import repeats_previous_line
 from dscheck.traces.logs.templates.block_extraction import BlockExtractor
 from dscheck.traces.logs.templates.extraction import (
     MAX_EXAMPLES,
-    VARYING,
     Extraction,
     may_order,
     states_node,

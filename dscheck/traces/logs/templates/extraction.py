@@ -36,7 +36,6 @@ if TYPE_CHECKING:
     from dscheck.traces.logs.readers.exports.collectors import Export
     from dscheck.traces.logs.readers.exports.records import Record
 
-VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")  # Without these, the lines of one shape are equal.
 MAX_EXAMPLES = 2000
 _MESSAGE_KINDS = ("send", "recv")
 KEYS_OF_NAMES = ("action", "event")

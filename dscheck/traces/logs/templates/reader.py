@@ -35,6 +35,7 @@ from dscheck.traces.logs.syntax.files.input_files import group_rotations, has_se
 from dscheck.traces.logs.syntax.files.sources import Source, can_read_again, open_source
 from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, split_prefix, syslog_header
+from dscheck.traces.logs.syntax.shapes import VARYING
 from dscheck.traces.logs.syntax.skipped_lines import with_doubts_of_source
 from dscheck.traces.logs.syntax.times.serial_dates import with_serial_date_doubt
 from dscheck.traces.logs.syntax.times.time_bases import timing_of
@@ -42,7 +43,7 @@ from dscheck.traces.logs.syntax.times.two_part_times import with_doubt_about_dur
 from dscheck.traces.logs.syntax.writer_labels import normalized
 from dscheck.traces.logs.templates.block_extraction import selected_records
 from dscheck.traces.logs.templates.entry_extraction import EntryExtractor
-from dscheck.traces.logs.templates.extraction import MAX_EXAMPLES, VARYING, Extraction
+from dscheck.traces.logs.templates.extraction import MAX_EXAMPLES, Extraction
 from dscheck.traces.logs.templates.matching import TemplateMatcher
 from dscheck.traces.logs.templates.needs import Needs
 from dscheck.traces.logs.templates.printed_lines import PrintedLines, WantedLines

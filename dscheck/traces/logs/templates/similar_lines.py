@@ -6,7 +6,8 @@ from collections.abc import Iterable
 from dscheck.language.rules.templates import HOLE
 from dscheck.traces.logs.go_tests.output import GoOutput
 from dscheck.traces.logs.syntax.files.sources import open_source
-from dscheck.traces.logs.templates.extraction import MAX_EXAMPLES, VARYING
+from dscheck.traces.logs.syntax.shapes import VARYING
+from dscheck.traces.logs.templates.extraction import MAX_EXAMPLES
 
 _MAX_WORDS = 3  # of a template, to look for similar lines by
 _MAX_SEARCHED = 500_000  # lines of a file
