@@ -7,7 +7,7 @@ from dscheck.base.decoding import decoded
 
 _SAMPLE_BYTES = 1 << 16  # from each end of a file
 _BEGINNING_OF_REPORT = (
-    r'\{\s+"format": \d+,\s+"(?:dscheck|verdict|outcome)": ',
+    r'\{\s+"format": \d+,\s+"(?:dscheck|revision|verdict|outcome)": ',
     r'\{\s+"\$schema": "[^"]+sarif[^"]+",[^}]+"name": "dscheck"',
     r'<\?xml .*\n<(?:testsuites name|svg .*class)="dscheck"',
     r"<!DOCTYPE html>\n(?:<.*\n)*<title>.*dscheck",
