@@ -38,11 +38,11 @@ class Model:
 """
 
 
-def reason_for(source, monkeypatch, trace=TWO_KEYS):
+def reason_for(source, monkeypatch):
     module = ModuleType("surrounded")
     monkeypatch.setitem(sys.modules, module.__name__, module)
     exec(source, vars(module))
-    [result] = dscheck.verify(trace, checks="linearizability", model=module.Model).traces
+    [result] = dscheck.verify(TWO_KEYS, checks="linearizability", model=module.Model).traces
     assert result.outcome == "accepted", result.findings[0].reason
     return result.findings[0].reason
 
@@ -99,10 +99,3 @@ def test_a_change_to_an_attribute_of_an_installed_base_class_is_named(monkeypatc
     source += MODEL.replace("Model", "Model(Base)").replace("FIND()().CHANGE", "pass")
     source += "    def __init__(self):\n        self.items.append(1)"
     assert "has changed `Base.items`" in reason_for(source, monkeypatch)
-
-
-@pytest.mark.parametrize(("name", "index", "other"), [("__last__", "", 1), ("__last__", "[0]", 1), ("last", "", False)])
-def test_a_change_to_a_class_attribute_is_named_even_if_it_is_undone(name, index, other, monkeypatch):
-    source = MODEL.replace("FIND()().CHANGE", f"Model.{name}{index} = item") + f"    {name} = {index or 0}\n"
-    trace = sequential_trace(*(("a", "add", item, None) for item in (0, other, 0)))
-    assert f"has changed `Model.{name}`" in reason_for(source, monkeypatch, trace)

@@ -69,8 +69,6 @@ class PythonObject(ObjectType):
         try:
             is_legal = self._execute(instance, call)
         finally:
-            if self._surroundings is not None:
-                self._surroundings.watch_class()
             self._states.require_unchanged_classes(f"{self.name}.{call.function}")
         if call.function not in self._stepped:  # Another method may undo a change, as `release` does for `acquire`.
             self._stepped.add(call.function)

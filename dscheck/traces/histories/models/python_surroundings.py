@@ -35,21 +35,7 @@ class Surroundings:
         self._bases = model.__mro__[:-1]
         self._alive: dict[int, Any] = {}  # what is compared by identity, so that no id is reused
         self._todo: list[Any] = []
-        self._mentioned: set[str] = set()  # the names in the code that was reached
         self._before = self._snapshot()
-        self._special = [  # `InstanceStates` does not watch these, because Python and libraries keep caches in some.
-            value
-            for base in self._bases
-            for name, value in vars(base).items()
-            if name.endswith("__") and name in self._mentioned and not hasattr(type(value), "__get__")
-        ]
-        self._attributes = self._attributes_now()
-
-    def watch_class(self) -> None:
-        """Remember a change to an attribute of the class. This is cheap enough for every call of a method."""
-        if (now := self._attributes_now()) != self._attributes:
-            self._attributes = now
-            self.changed()
 
     def changed(self) -> str | None:
         """Describe a variable that has been seen to change, now or in an earlier check."""
@@ -59,11 +45,6 @@ class Surroundings:
                 if names := [name for name in now | before if now.get(name) != before.get(name)]:
                     _CHANGED[holder] = names[0]
         return next((_CHANGED[holder] for holder in self._before if holder in _CHANGED), None)
-
-    def _attributes_now(self) -> list[object]:
-        values = [value for base in self._bases for value in vars(base).values()]
-        # The values are kept so that no id is reused. Where the ids agree, comparing them calls no `__eq__`.
-        return [list(map(id, values)), values, *map(self._attribute_contents, self._special)]
 
     def _snapshot(self) -> dict[Any, dict[str, object]]:
         """Return for each reachable class and function the contents of its variables, by description."""
@@ -87,7 +68,6 @@ class Surroundings:
             with suppress(ValueError):  # The cell may be empty.
                 yield f"`{name}`", cell.cell_contents
         names = dict.fromkeys(_names_in(holder.__code__))
-        self._mentioned.update(names)
         namespaces = [("", holder.__globals__)]
         for prefix, namespace in namespaces:
             for name in filter(namespace.__contains__, names):
