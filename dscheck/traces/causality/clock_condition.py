@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.causality.clock_table import ClockTable, correction
+from dscheck.traces.causality.clock_table import ClockTable
 from dscheck.traces.causality.counted_messages import UNNAMED, Channels, Members
 from dscheck.traces.causality.hybrid_schemes import HybridSchemes, Scheme
 from dscheck.traces.causality.log_starts import COLLECT_OR_DECLARE, is_complete
@@ -136,8 +136,8 @@ class ClockCondition:
         event = int(offenders.min())
         earlier = int(table.previous[event])
         reason = f"{table.at_clock(event)}, after {table.cited(earlier)}, but a clock should never go back."
-        expected = table.expected(event, self._messages.only_send_of(event))
-        fault = table.fault(FindingKind.BACKWARDS, f"{reason}\n{correction(expected, len(offenders))}", event, earlier)
+        reason += table.correction(event, self._messages.only_send_of(event), len(offenders))
+        fault = table.fault(FindingKind.BACKWARDS, reason, event, earlier)
         return replace(fault, is_unique=len(offenders) == 1)
 
     def _pairs(self, channels: Channels, chosen: Marks | None = None) -> _Pairs:
@@ -250,11 +250,11 @@ class ClockCondition:
             return None
         first = broken[0]
         fault = self._behind_send(first)
-        last_line = correction(self._table.expected(first.receive, first.send), len(broken))
+        correction = self._table.correction(first.receive, first.send, len(broken))
         if self._merges_without_tick(broken):
-            last_line += f"\n{_IF_MERGES_ALONE}"
+            correction += f"\n{_IF_MERGES_ALONE}"
         is_unique = len(broken) == 1 and first.is_only_send
-        return replace(fault, reason=f"{fault.reason}.\n{last_line}", is_unique=is_unique)
+        return replace(fault, reason=f"{fault.reason}.{correction}", is_unique=is_unique)
 
     def _merges_without_tick(self, broken: list[_Broken]) -> bool:
         """Return whether `--ticks some` would allow these receives of a hybrid clock."""
@@ -355,8 +355,8 @@ class ClockCondition:
         event, cause = min(cause_of.items())
         follows = f"so it follows {placed(table.events[cause])}, which has {table.shown(cause)}"
         send = self._messages.only_send_of(event)
-        last_line = correction(table.expected(event, cause if send < 0 else send), len(cause_of))
-        reason = f"{table.at_clock(event)}, {follows}.\n{last_line}"
+        correction = table.correction(event, cause if send < 0 else send, len(cause_of))
+        reason = f"{table.at_clock(event)}, {follows}.{correction}"
         return table.fault(FindingKind.NOT_CAUSALLY_CLOSED, reason, event, cause)
 
     def _beyond_owner(self) -> Fault | None:

@@ -9,16 +9,16 @@ from functools import cached_property
 
 from dscheck.traces.causality.columns import columns_of, require_memory
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.clock_kinds import CLOCK_KINDS, HYBRID, LAMPORT, VECTOR, ClockKind
+from dscheck.traces.events.clock_kinds import CLOCK_KINDS, HYBRID, VECTOR, ClockKind
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.header_fields import is_exact, is_plain
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, marks_of
 from dscheck.traces.finding import Fault, Witness
 from dscheck.traces.logs.meaning.vocabulary import Form, Meaning, name_of
 from dscheck.traces.wording.event_descriptions import described, entries
+from dscheck.traces.wording.vector_tables import vector_table
 
 NO_ENTRY = -1
-_MAX_ENTRIES = 8
 
 
 class ClockTable:
@@ -126,33 +126,27 @@ class ClockTable:
         """The events whose count is that of the previous clock of their node."""
         return np.asarray((self.previous >= 0) & (self.counts == self.counts[self.previous]))
 
-    def expected(self, event: int, send: int = -1) -> str:
-        """Format the clock that follows from the previous one, from that of a send if one is given, and a tick."""
-        known = [at for at in (int(self.previous[event]), send) if at >= 0]
-        clock = self.values[known].max(axis=0, initial=0)
-        if self.kind is LAMPORT:
-            return f"at least {int(clock[0]) + 1}"
-        if self.kind is HYBRID:
-            return f"more than {self.shown(max(known, key=self.counts.__getitem__))}"
-        if (entry := self.own_entry[self.node[event]]) != NO_ENTRY:
-            clock[entry] = max(clock[entry] + 1, self.counts[event])
-        return self._formatted(clock, event)
+    def correction(self, event: int, send: int, offenders: int) -> str:
+        """Return the end of a rejection: the right clock of the first offender, and the number of all.
 
-    def _formatted(self, clock: Numbers, event: int) -> str:
-        """Format a vector like that of an event. Of many entries, those that differ from it come first."""
-        logged = self.events[event].vector or {}
-        counts = dict(zip(self.columns.nodes, clock.tolist(), strict=True))
-        names = [*logged, *sorted(name for name, count in counts.items() if count and name not in logged)]
-        if len(names) > _MAX_ENTRIES:
-            names.sort(key=lambda name: counts[name] == logged.get(name, 0))
-        return entries({name: counts[name] for name in names}, most=_MAX_ENTRIES)
+        Args:
+            send: an event whose clock it must have merged, or -1.
+        """
+        extent = f"It is the first of {offenders:,} events that break" if offenders > 1 else "No other event breaks"
+        previous = int(self.previous[event])
+        if not self.is_scalar:
+            sources = (self.events[at] if at >= 0 else None for at in (previous, send))
+            return f"{vector_table(self.events[event], *sources)}\n{extent} this rule."
+        latest = max((at for at in (previous, send) if at >= 0), key=self.counts.__getitem__)
+        bound = f"more than {self.shown(latest)}" if self.kind is HYBRID else f"at least {int(self.counts[latest]) + 1}"
+        return f"\nThe clock should be {bound}. {extent} this rule."
 
     def shown(self, event: int) -> str:
         """Format the clock of an event."""
         logged = self.events[event]
         if self.is_scalar:
             return str(getattr(logged, self.kind.attribute))
-        return entries(logged.vector or {}, most=_MAX_ENTRIES)
+        return entries(logged.vector or {})
 
     def cited(self, event: int) -> str:
         """Format the clock of an event with its location."""
@@ -183,12 +177,6 @@ def hybrid_ranks(events: PackedEvents) -> Numbers:
     values = events.column("hybrid")
     rank = {value: at for at, value in enumerate(sorted(set(values) - {None}))}
     return np.array([rank.get(value, ABSENT) for value in values], np.int64)
-
-
-def correction(expected: str, offenders: int) -> str:
-    """Return the last line of a rejection, with the right clock of the first offender and the number of all."""
-    extent = f"It is the first of {offenders:,} events that break" if offenders > 1 else "No other event breaks"
-    return f"The clock should be {expected}. {extent} this rule."
 
 
 def named_as(events: PackedEvents, wanted: Meaning | Form) -> Marks:

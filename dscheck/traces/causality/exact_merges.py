@@ -28,7 +28,7 @@ from typing import NamedTuple
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.wording import counted
 from dscheck.traces.account import Cause
-from dscheck.traces.causality.clock_table import NO_ENTRY, ClockTable, correction
+from dscheck.traces.causality.clock_table import NO_ENTRY, ClockTable
 from dscheck.traces.causality.counted_messages import Members
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.causality.standing_clocks import CAUSAL_MULTICAST, StandingClocks
@@ -230,9 +230,10 @@ class _Merges:
     def _fault(self, wrong: Marks, *, may_be_silent: bool) -> Fault:
         event = int(wrong.argmax())
         problem, core = self._problem(event)
-        last_line = correction(self._table.expected(event, int(self._nearest[event])), int(wrong.sum()))
-        lines = [f"{problem}.", *([_COPY_OR_DECLARE] if may_be_silent else []), last_line]
-        return self._table.fault(FindingKind.KNOWS_TOO_MUCH, "\n".join(lines), *core)
+        reason = f"{problem}.{self._table.correction(event, int(self._nearest[event]), int(wrong.sum()))}"
+        if may_be_silent:
+            reason += f"\n{_COPY_OR_DECLARE}"
+        return self._table.fault(FindingKind.KNOWS_TOO_MUCH, reason, *core)
 
     def _doubt(self, wrong: Marks) -> Omission:
         event = int(wrong.argmax())

@@ -15,7 +15,7 @@ D. S. Parker et al.: Detection of mutual inconsistency in distributed systems. I
 
 from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.causality.broadcasts import later_copies
-from dscheck.traces.causality.clock_table import ClockTable, correction
+from dscheck.traces.causality.clock_table import ClockTable
 from dscheck.traces.causality.hybrid_schemes import HybridSchemes, Scheme
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.doubt_names import DoubtName
@@ -131,8 +131,8 @@ class StandingClocks:
             return None
         table = self._table
         event = int(missed.argmax())
-        expected = table.expected(event, self._messages.only_send_of(event))
-        reason = f"{self._described(event)}, but {rule}.\n{correction(expected, int(missed.sum()))}"
+        correction = table.correction(event, self._messages.only_send_of(event), int(missed.sum()))
+        reason = f"{self._described(event)}, but {rule}.{correction}"
         return table.fault(FindingKind.DUPLICATE, reason, event, int(table.previous[event]))
 
     def _described(self, event: int) -> str:

@@ -7,6 +7,7 @@ hold there. If another copy may have been sent without an id or in a gap, a reje
 
 from collections.abc import Callable, Collection, Container, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from heapq import heapify, heappop, heappush
 from itertools import chain, pairwise
 from operator import itemgetter, sub
@@ -33,6 +34,13 @@ from dscheck.traces.wording.event_descriptions import placed, witness
 
 _MAX_ROUNDS = 12  # of estimating clock offsets
 _REMEDY = "Record the sender in `peer`."
+
+
+def for_possible_sends(
+    trace: Trace, check: Callable[[Trace], TraceFinding], *, cycle_kind: str | None = None
+) -> TraceFinding:
+    """Run a check, and confirm either verdict. The arguments are those of `confirmed_for_some_senders`."""
+    return unless_a_copy_is_unrecorded(trace, partial(confirmed_for_some_senders, check=check, cycle_kind=cycle_kind))
 
 
 def confirmed_for_some_senders(

@@ -18,7 +18,7 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.broadcasts import with_one_vector_per_broadcast
 from dscheck.traces.causality.clock_table import ClockTable
-from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, require_memory
+from dscheck.traces.causality.columns import TableTooLarge, columns_of, require_memory
 from dscheck.traces.causality.happens_before import (
     NoOrder,
     check_recorded_vectors,
@@ -40,6 +40,7 @@ from dscheck.traces.events.packed_events import ABSENT, kinds_of, marks_of, node
 from dscheck.traces.finding import Fault, Witness, limitations
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import listed_values, placed, witness
+from dscheck.traces.wording.vector_tables import vector_table
 
 # For each kind of fault: the reason, and how the expected value bounds the entry.
 _EXPLANATIONS = {
@@ -113,7 +114,7 @@ def check_whole_vectors(trace: Trace, messages: Messages) -> Verified:
     counts = {"learned entries": alone.learned}
     if (wrong := alone.fault) is not None:
         wrong = replace(wrong, row=int(rows[wrong.row]), other=int(rows[wrong.other]) if wrong.other >= 0 else -1)
-        return Verified(_unless_entry_is_misnamed(trace, _explained(columns, rows, wrong)), counts=counts)
+        return Verified(_unless_entry_is_misnamed(trace, _explained(trace, rows, wrong)), counts=counts)
     if not (is_exact(trace) or messages.are_matched or (messages.sends_differ and marks_of(trace.events, "msg").any())):
         return Verified(counts=counts)
     matching = matching_of(trace)
@@ -122,7 +123,7 @@ def check_whole_vectors(trace: Trace, messages: Messages) -> Verified:
     if counts["receipts with known sending"]:
         counts["messages"] = counts["receipts with known sending"]
     wrong = merges.first_fault()
-    if fault := _disagreement(trace, rows, matching) if wrong is None else _explained(columns, rows, wrong):
+    if fault := _disagreement(trace, rows, matching) if wrong is None else _explained(trace, rows, wrong):
         return Verified(_unless_only_sends_are_recorded(trace, fault), counts=counts)
     unchecked = []
     data: dict[str, Any] = {}
@@ -193,8 +194,9 @@ def _disagreement(trace: Trace, rows: Numbers, matching: Matching) -> Fault | No
     return None
 
 
-def _explained(columns: Columns, rows: Numbers, fault: VectorFault) -> Fault:
+def _explained(trace: Trace, rows: Numbers, fault: VectorFault) -> Fault:
     """Describe a fault by its event, the one that it conflicts with, and the one that its clock should count."""
+    columns = columns_of(trace)
     node, offender = columns.nodes[fault.column], columns.event(fault.row)
     template, bound = _EXPLANATIONS[fault.kind]
 
@@ -217,4 +219,16 @@ def _explained(columns: Columns, rows: Numbers, fault: VectorFault) -> Fault:
     reason = template.format(node=node, found=fault.found, expected=fault.expected, other=other, place=place)
     is_message = offender.kind in ("send", "recv") and offender.msg is not None
     deed = placed(offender) if is_message else f"{offender.node} logs an event ({offender.place})"
+    if is_exact(trace):  # Otherwise the fault is only quoted in a doubt.
+        reason += _table_of(trace, fault.row)
     return Fault(fault.kind, f"{deed} {reason}", tuple(core))
+
+
+def _table_of(trace: Trace, row: int) -> str:
+    """Show the merge that the vector of a row should be, if its send is known and no clock is missing before it."""
+    columns, send_of = columns_of(trace), matching_of(trace).send_of
+    sends = send_of.sends[send_of.deliveries == columns.index[row]]
+    previous = None if row in columns.starts else columns.event(row - 1)
+    if not len(sends) or (previous and previous.vector is None):
+        return ""
+    return vector_table(columns.event(row), previous, trace.events[int(sends[0])])

@@ -21,7 +21,7 @@ from dscheck.traces.causality.known_order import (
     known_order,
 )
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
+from dscheck.traces.causality.unknown_senders import for_possible_sends
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import recorded_id
@@ -41,8 +41,7 @@ _MAX_SHOWN = 4
 
 def check(trace: Trace, first: str, second: str) -> TraceFinding:
     """Accept if `first` can have happened strictly before `second`. Both are in the syntax of `event_named`."""
-    run = partial(_check, first=first, second=second)
-    return unless_a_copy_is_unrecorded(trace, partial(confirmed_for_some_senders, check=run))
+    return for_possible_sends(trace, partial(_check, first=first, second=second))
 
 
 def _check(trace: Trace, first: str, second: str) -> TraceFinding:
