@@ -63,12 +63,12 @@ from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.model.system import UNOBSERVED_KINDS, System
 from dscheck.model_checking.semantics.step import Transition, initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
-from dscheck.traces.causality.happens_before import is_program_log, matching_of
+from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, EVERYWHERE, NETWORK, Event, Fact, Trace
-from dscheck.traces.events.header_fields import RECORDER, REPLICATED_LOG, has_mark
+from dscheck.traces.events.header_fields import RECORDER, REPLICATED_LOG, has_mark, is_program_log
 from dscheck.traces.events.packed_events import sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (

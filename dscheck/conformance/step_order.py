@@ -8,9 +8,13 @@ from dscheck.base.record import record
 from dscheck.conformance.constraints import Link, RecordedStep
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.model_checking.engines.recordable_steps import Actor
-from dscheck.traces.causality.known_order import KnownOrder
+from dscheck.traces.causality.happens_before import may_log_sends_late
+from dscheck.traces.causality.known_order import KnownOrder, is_declared_total
+from dscheck.traces.causality.late_sends import MAX_LAG, max_lag
+from dscheck.traces.causality.time_intervals import FOREVER, Intervals
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Event
+from dscheck.traces.events.event import Event, Fact, Trace
+from dscheck.traces.events.packed_events import kinds_of
 
 # The number of matched steps in each lane.
 Cut = tuple[int, ...]
@@ -187,3 +191,17 @@ def _lane(steps: Mapping[int, RecordedStep], indices: list[int], links: Mapping[
         if not step.observes:
             lone_send_follows[node] = step.is_lone_send
     return Lane(backwards[::-1], indices)
+
+
+def with_early_sends(trace: Trace, order: KnownOrder) -> KnownOrder:
+    """Let every declared send precede its timestamp. Without message ids, nothing shows which were logged late."""
+    if order.recorded is None or is_declared_total(trace):
+        return order
+    if Fact.DECLARED not in trace.edges.facts or not may_log_sends_late(trace):
+        return order
+    earliest = order.recorded.earliest.copy()
+    is_send = kinds_of(trace.events, ("send",))[order.columns.index]
+    earliest[is_send & (earliest > MAX_LAG - FOREVER)] -= max_lag(trace)
+    recorded = Intervals(earliest, order.recorded.latest)
+    times = recorded.reconciled(recorded.narrowed(order.causal)).narrowed(order.causal)
+    return replace(order, times=times)

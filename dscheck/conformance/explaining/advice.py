@@ -11,8 +11,8 @@ from dscheck.model_checking.model.domains import holds_stamps
 from dscheck.model_checking.model.expressions import Apply
 from dscheck.model_checking.semantics.explaining.comparisons import deciding_comparisons
 from dscheck.traces.account import DETAIL
-from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.events.event import Fact, Trace
+from dscheck.traces.events.header_fields import is_program_log
 
 
 def correspondence(text: SpecText, conditions: Iterable[Condition] = ()) -> list[str]:

@@ -19,13 +19,14 @@ from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_me
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Fact, Place, Trace
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.header_fields import header_value, is_exact
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import Fault
 from dscheck.traces.wording.event_descriptions import placed, witness
 
 Basis = Literal["vector clocks", "messages", "program order"]
+_SPAN_FORMATS = ("otlp", "jaeger")
 
 
 @record
@@ -147,15 +148,10 @@ class NoOrder:
         return Fault(kind, reason, tuple(map(witness, events)))
 
 
-def is_program_log(trace: Trace) -> bool:
-    """Return whether a trace was read from what a program prints, and not from a format for traces."""
-    return trace.is_guessed or trace.format == "log" or Fact.DECLARED in trace.edges.facts
-
-
 def may_log_sends_late(trace: Trace) -> bool:
     """Return whether only its lines order the events of a node, in a log that is not exact. Spans time themselves."""
-    has_lines = is_program_log(trace) or trace.format in ("native", "ndjson", "csv", "records")
-    return has_lines and not is_exact(trace) and not trace.edges.numbered and not marks_of(trace.events, "vector").any()
+    has_spans = any(name in trace.format for name in _SPAN_FORMATS)
+    return not (has_spans or is_exact(trace) or trace.edges.numbered or marks_of(trace.events, "vector").any())
 
 
 @once_per_trace

@@ -16,13 +16,12 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Subject
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import matching_of, may_log_sends_late, message_cycle
-from dscheck.traces.causality.known_order import KnownOrder, is_declared_total
-from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_known_unit, recorded_intervals
+from dscheck.traces.causality.time_intervals import has_known_unit, recorded_intervals
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.durations import NANOSECONDS
-from dscheck.traces.events.event import Event, Fact, Trace
+from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of
 from dscheck.traces.finding import Omission, TraceFinding
 from dscheck.traces.finding_kinds import FindingKind
@@ -70,20 +69,6 @@ def with_timely_sends(trace: Trace, *, needs_true_times: bool = False) -> Trace:
     if _has_cycle(trace) or ((needs_true_times or trace.header.skew is not None) and _inversions(trace)):
         return _repaired(trace)
     return trace
-
-
-def with_early_sends(trace: Trace, order: KnownOrder) -> KnownOrder:
-    """Let every declared send precede its timestamp. Without message ids, nothing shows which were logged late."""
-    if order.recorded is None or is_declared_total(trace):
-        return order
-    if Fact.DECLARED not in trace.edges.facts or not may_log_sends_late(trace):
-        return order
-    earliest = order.recorded.earliest.copy()
-    is_send = kinds_of(trace.events, ("send",))[order.columns.index]
-    earliest[is_send & (earliest > MAX_LAG - FOREVER)] -= max_lag(trace)
-    recorded = Intervals(earliest, order.recorded.latest)
-    times = recorded.reconciled(recorded.narrowed(order.causal)).narrowed(order.causal)
-    return replace(order, times=times)
 
 
 def _has_cycle(trace: Trace) -> bool:

@@ -12,7 +12,7 @@ from typing import Any
 
 from dscheck.base.wording import listed
 from dscheck.traces.events.durations import NANOSECONDS
-from dscheck.traces.events.event import ORDERS, Event, OrderKind, Trace, TraceHeader
+from dscheck.traces.events.event import ORDERS, Event, Fact, OrderKind, Trace, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in
 
 FORMAT_FAMILY = "dscheck-trace/"
@@ -128,7 +128,7 @@ def is_exact(trace: Trace) -> bool:
 
 
 def is_plain(header: TraceHeader, subject: str = "") -> bool:
-    """Whether the events are those of a recognized mapping, which says `loose`. See `checks.plain_claims`.
+    """Whether the events are those of a recognized mapping, which says `loose`. See `binding.plain_claims`.
 
     Args:
         subject: `locks`, `leaders` or `clocks`. The header lists under `own` those that are dscheck's own fields.
@@ -137,6 +137,11 @@ def is_plain(header: TraceHeader, subject: str = "") -> bool:
         return False
     plain = header_value(header, "plain")
     return bool(header_value(header, "loose") if plain is None else plain)
+
+
+def is_program_log(trace: Trace) -> bool:
+    """Whether a trace was read from what a program prints, and not from a format for traces."""
+    return trace.is_guessed or trace.format == "log" or Fact.DECLARED in trace.edges.facts
 
 
 def reads_lock_modes(trace: Trace) -> bool:

@@ -11,6 +11,7 @@ from dscheck.traces.events.stated_meanings import BY_ACTION, stated_key
 from dscheck.traces.finding import Witness
 
 _MAX_LENGTH = 60  # Two values of this length fit on one line of an explanation.
+_MAX_ENTRIES = 8
 
 
 def described(event: Event) -> str:
@@ -30,10 +31,10 @@ def witness(event: Event, role: str = "") -> Witness:
     return Witness(event.place, described(event), role, event.node)
 
 
-def entries(clock: Mapping[str, int], *, most: int = 8) -> str:
-    """Format the first `most` entries of a clock, as in `{a: 3, b: 1}`."""
-    shown = [f"{node}: {count}" for node, count in list(clock.items())[:most]]
-    return "{" + ", ".join(shown) + (", …" if len(clock) > most else "") + "}"
+def entries(clock: Mapping[str, int]) -> str:
+    """Format the first entries of a clock, as in `{a: 3, b: 1}`."""
+    shown = [f"{node}: {count}" for node, count in list(clock.items())[:_MAX_ENTRIES]]
+    return "{" + ", ".join(shown) + (", …" if len(clock) > _MAX_ENTRIES else "") + "}"
 
 
 def listed_values(values: Sequence[str], limit: int = 12) -> str:

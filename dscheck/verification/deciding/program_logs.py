@@ -24,8 +24,9 @@ from dscheck.language.checked import CheckedSpec
 from dscheck.model_checking.model.settings import full_key
 from dscheck.model_checking.model.system import System
 from dscheck.traces.account import Assumption, AssumptionKind
-from dscheck.traces.causality.happens_before import is_program_log, may_log_sends_late
+from dscheck.traces.causality.happens_before import may_log_sends_late
 from dscheck.traces.events.event import EVERYWHERE, Fact, Trace
+from dscheck.traces.events.header_fields import is_program_log
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.finding import (
     OTHER_DESIGN,

@@ -41,9 +41,8 @@ from dscheck.model_checking.model.system import System
 from dscheck.model_checking.model.untimed import lower_without_time
 from dscheck.model_checking.search.stepper import StepperFactory
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.events.event import LogSpans, Trace
-from dscheck.traces.events.header_fields import header_value, resolve_spec_path
+from dscheck.traces.events.header_fields import header_value, is_program_log, resolve_spec_path
 from dscheck.traces.events.history import FAULT_INJECTOR
 from dscheck.traces.events.packed_events import column_of, kinds_of, packed
 from dscheck.traces.finding import ONE_PROCESS, TraceFinding, TraceOutcome, doubted

@@ -5,10 +5,11 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+from dscheck.conformance.step_order import with_early_sends
 from dscheck.traces.causality import vector_rules
 from dscheck.traces.causality.history_order import invocations_may_be_swapped
 from dscheck.traces.causality.known_order import is_declared_total, known_order
-from dscheck.traces.causality.late_sends import with_early_sends, with_timely_sends
+from dscheck.traces.causality.late_sends import with_timely_sends
 from dscheck.traces.causality.versions.comparison import Version, is_merge_of
 from dscheck.traces.events.event import Fact
 from dscheck.traces.finding_kinds import FindingKind

@@ -11,9 +11,9 @@ from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
-from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.checks.semaphores import has_permits, without_permit_names
 from dscheck.traces.events.event import ENTRY, Event, Trace
+from dscheck.traces.events.header_fields import is_program_log
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.events.stated_meanings import BY_ACTION
 from dscheck.traces.histories.models.object_type import format_value
