@@ -29,7 +29,7 @@ def reason(folder, rules, log, **options):
 @pytest.mark.parametrize("logged", ["[0, 2, 1]", "[1, 2, 0]", "[1, 1, 1]"])
 def test_wrong_vector_clock_is_shown_beside_the_right_one(logged, tmp_path):
     log = f"p3 posts b at [0, 0, 1]; p1 posts a at [1, 0, 0]; p2 reads a at [1, 1, 0]; p2 reads b at {logged}"
-    assert "should be {p1: 1, p2: 2, p3: 1}" in reason(tmp_path, CLOCKS, log, exact=True)
+    assert "[1, _, 1] should result" in reason(tmp_path, CLOCKS, log, exact=True)
 
 
 def test_overlap_cites_only_the_kills_and_restarts_of_its_nodes_during_a_hold(tmp_path):

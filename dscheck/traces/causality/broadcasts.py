@@ -5,7 +5,7 @@ Consecutive sends of a node with one clock are one event, unless two of them hav
 
 from dataclasses import replace
 
-from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.events.arrays import Numbers, dense_codes, np
 from dscheck.traces.events.event import Trace
@@ -24,6 +24,18 @@ def later_copies(trace: Trace, earlier: Numbers, later: Numbers) -> Numbers:
     sends, receivers = sends[order], receivers[order]
     _, firsts = dense_codes([broadcast[sends] + 1, receivers])
     return later[~np.isin(later, np.delete(sends, firsts))]
+
+
+def with_countable_vectors(trace: Trace) -> Trace:
+    """Return a log that is not exact with only the vectors that count its events, so that they give an order."""
+    return _countable(trace) if marks_of(trace.events, "vector").any() else trace
+
+
+@once_per_trace
+def _countable(trace: Trace) -> Trace:
+    from dscheck.traces.causality.message_stamps import without_held_back_lines
+
+    return with_one_vector_per_broadcast(without_held_back_lines(trace))
 
 
 def with_one_vector_per_broadcast(trace: Trace) -> Trace:

@@ -31,7 +31,7 @@ from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, distinct_numbers, np
 from dscheck.traces.events.clock_kinds import HYBRID
-from dscheck.traces.events.header_fields import header_value, is_plain
+from dscheck.traces.events.header_fields import has_other_lines, header_value
 from dscheck.traces.events.packed_events import ABSENT
 from dscheck.traces.finding import Fault, Omission
 from dscheck.traces.finding_kinds import FindingKind
@@ -275,14 +275,14 @@ class ClockCondition:
     def _below_doubtful_send(self) -> Fault | None:
         """Compare the channels with too few sends.
 
-        In a plain trace, some may not have been recognized. Otherwise the first receives are taken to have none, as
+        Among other lines, some may not have been read. Otherwise the first receives are taken to have none, as
         when a token is in the inbox of a node from the start.
         """
-        is_of_plain_trace = is_plain(self._table.trace.header, "clocks")
-        broken = self._broken(self._messages.without_own_sends()) if is_of_plain_trace else []
+        may_be_unread = has_other_lines(self._table.trace)
+        broken = self._broken(self._messages.without_own_sends()) if may_be_unread else []
         for channels in self._messages.doubtful():
             surplus = (channels.received - channels.sent)[channels.receives.channels]
-            is_compared = (channels.receives.ranks() >= surplus) | is_of_plain_trace
+            is_compared = (channels.receives.ranks() >= surplus) | may_be_unread
             broken += self._broken(channels.with_receives(is_compared))
         if not broken:
             return None
@@ -368,7 +368,7 @@ class ClockCondition:
             if not len(own := table.events_of(entry)):
                 continue
             last = int(own[-1])
-            ahead = table.order[self._values[table.order, entry] > self._values[last, entry] + 1]
+            ahead = table.order[self._values[table.order, entry] - 1 > self._values[last, entry]]
             for event in ahead[:1].tolist():
                 owner = table.columns.nodes[entry]
                 reason = f"{table.at_clock(event)}, but {owner} itself only reaches {table.shown(last)}"

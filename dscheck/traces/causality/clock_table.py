@@ -1,8 +1,8 @@
 """The clocks of one kind as a matrix, which the rules for clocks share.
 
-A log may print its clock on any line, but only its events must tick it. In a plain trace, these are the sends, the
-receives, and the *local events*, whose action means `local`. Any other line may just repeat the clock, or may be a
-receive that was not read. Where the user has said which lines are events, as by dscheck's own fields, all are.
+A log may print its clock on any line, but only its events must tick it. If it `has_other_lines`, these are the sends,
+the receives, and the *local events*, whose action means `local`. Any other line may just repeat the clock, or may be a
+receive that was not read. Where the user has said which lines are events, all are.
 """
 
 from functools import cached_property
@@ -11,7 +11,7 @@ from dscheck.traces.causality.columns import columns_of, require_memory
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS, HYBRID, VECTOR, ClockKind
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.header_fields import is_exact, is_plain
+from dscheck.traces.events.header_fields import has_other_lines, is_exact
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, marks_of
 from dscheck.traces.finding import Fault, Witness
 from dscheck.traces.logs.meaning.vocabulary import Form, Meaning, name_of
@@ -62,14 +62,15 @@ class ClockTable:
     @cached_property
     def must_tick(self) -> Marks:
         """The lines that are events."""
-        has_other_lines = is_plain(self.trace.header, "clocks") and not self.is_exact
-        return self.has_known_kind if has_other_lines else np.ones(len(self.events), bool)
+        if self.is_exact or not has_other_lines(self.trace):
+            return np.ones(len(self.events), bool)
+        return self.has_known_kind
 
     @cached_property
     def has_known_kind(self) -> Marks:
         """The sends, the receives and the local events. Any other line may have merged a clock."""
         is_local = named_as(self.events, Meaning.LOCAL)
-        if self.is_receive.any() and not is_plain(self.trace.header, "clocks"):
+        if self.is_receive.any() and not has_other_lines(self.trace):
             is_local |= kinds_of(self.events, ("internal",))
         return self.is_send | self.is_receive | is_local
 

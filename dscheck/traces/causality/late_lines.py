@@ -20,13 +20,12 @@ from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.header_fields import is_plain
 from dscheck.traces.events.packed_events import times_of
 from dscheck.traces.finding import Omission
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.vocabulary import rank_of_key
 
-_NAME_THREADS = "If threads print their lines late, name the thread with --field thread=KEY, or capture `{thread}`."
+_NAME_THREADS = "If threads print their lines late, log or capture the `thread`, or pass --field thread=KEY."
 _PRINT_UNDER_LOCK = "If each line is printed under the lock that guards the clock, the clock is wrong."
 _MAX_SECONDS_LATE = 2  # Timestamps in whole seconds may differ by one for lines that are printed together.
 
@@ -39,9 +38,7 @@ def in_order_of_ticks(result: Verified, trace: Trace, check: Callable[[Trace], V
     """
     if result.fault is None or result.fault.kind != FindingKind.BACKWARDS:
         return result
-    if trace.edges.numbered and not is_plain(
-        trace.header, "clocks"
-    ):  # `seq` states the order, and must itself be checked.
+    if trace.edges.numbered:  # `seq` states the order, and must itself be checked.
         return result
     table = clock_tables(trace)[0]  # The other kinds of clock must agree with its order.
     before, after = table.steps
@@ -59,7 +56,7 @@ def in_order_of_ticks(result: Verified, trace: Trace, check: Callable[[Trace], V
     threads = list(map(_thread_in, (table.events.restored() or table.events).column("other")))
     if not table.is_scalar or _rises_in_each_thread(table, threads):
         return replace(in_order, doubts=(_doubt(table, int(late.min())),))
-    if is_plain(trace.header, "clocks") and not any(threads):
+    if not any(threads):
         return replace(result, fault=replace(result.fault, reason=f"{result.fault.reason}\n{_NAME_THREADS}"))
     return result
 

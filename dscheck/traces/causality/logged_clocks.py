@@ -46,7 +46,7 @@ from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS, HYBRID, VECTOR, ClockKind, with_clocks
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.header_fields import as_plain, header_value, is_exact, is_plain
+from dscheck.traces.events.header_fields import as_plain, has_other_lines, header_value, is_exact
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault, Omission, limitations
 from dscheck.traces.finding_kinds import FindingKind
@@ -98,9 +98,7 @@ def _of_all_kinds(trace: Trace) -> Verified:
     result = joined([Verified(counts=counts), *results, Verified(assumptions=notes)])
     if result.is_rejected or "messages" in result.counts:
         return result
-    if not is_plain(trace.header, "clocks") and messages.channels.is_one_message.any():  # Rule 4 has followed these.
-        return result
-    return joined([result, _without_comparisons(trace, result)])
+    return joined([result, _without_comparisons(trace, messages, result)])
 
 
 def _of_one_kind(trace: Trace, kind: ClockKind, messages: Messages) -> Verified:
@@ -138,7 +136,7 @@ def _excused(table: ClockTable, messages: Messages, fault: Fault | None) -> Veri
         return Verified()
     place = fault.core[0].place
     is_at_start = fault.kind == FindingKind.GAP and len(fault.core) == 1
-    if not is_plain(table.trace.header, "clocks"):  # Its nodes are named as in the vectors, and begin with a tick.
+    if not has_other_lines(table.trace):  # Its nodes are named as in the vectors, and begin with a tick.
         if fault.kind == FindingKind.NO_OWN_ENTRY or (is_at_start and is_complete(table.trace)):
             return Verified(fault)
         if is_at_start and not table.counts[table.order].all() and not table.stands_still.any():
@@ -248,12 +246,14 @@ def _counts_identify_sends(table: ClockTable, missed: Marks) -> bool:
     return bool(are_named_after_nodes and not has_send_without_tick)
 
 
-def _without_comparisons(trace: Trace, result: Verified) -> Verified:
+def _without_comparisons(trace: Trace, messages: Messages, result: Verified) -> Verified:
     """Doubt clocks that were compared with no send, if the log shows messages. ShiViz has none but its vectors."""
-    if is_plain(trace.header, "clocks"):
+    if has_other_lines(trace):
         problem = "No clock goes back, but no receive could be compared with a send."
         doubt = Doubt(Cause.VACUOUS, problem, _remedy_for_uncompared(trace))
         return Verified(Fault(FindingKind.NO_MESSAGE_COMPARED, doubt, ()))
+    if messages.channels.is_one_message.any():  # Rule 4 has followed these.
+        return Verified()
     is_recording = is_exact(trace) and trace.format not in ("log", "csv", "records")
     if is_recording or trace.format == "shiviz" or header_value(trace.header, "sends_only"):
         return Verified()

@@ -17,7 +17,7 @@ from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.peer_names import ANYONE, Peers, addressees, resolved_peers
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.header_fields import is_exact, is_plain
+from dscheck.traces.events.header_fields import has_other_lines, is_exact
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 
 
@@ -25,9 +25,7 @@ def _counted_receives(trace: Trace) -> Marks:
     """Return the receives that are paired by counting. One without an id may have its send in a gap, or outside."""
     is_receive = kinds_of(trace.events, ("recv",))
     if not is_exact(trace):
-        return is_receive & (
-            marks_of(trace.events, "msg") | (is_plain(trace.header, "clocks") or not trace.header.gaps)
-        )
+        return is_receive & (marks_of(trace.events, "msg") | (has_other_lines(trace) or not trace.header.gaps))
     return is_receive & ~marks_of(trace.events, "msg") & (not (trace.has_header or trace.header.gaps))
 
 

@@ -30,7 +30,7 @@ from dscheck.traces.causality.verified import UNPAIRED_RECEIVES, Verified, doubt
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.clock_kinds import with_clocks
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.header_fields import is_exact, is_plain
+from dscheck.traces.events.header_fields import GUESSED_ORDER, has_mark, is_exact
 from dscheck.traces.events.packed_events import kinds_of, marks_of, sequence_numbers
 from dscheck.traces.finding import Fault
 from dscheck.traces.finding_kinds import FindingKind
@@ -48,14 +48,11 @@ def check_recorded_order(trace: Trace) -> Iterator[Verified]:
     """
     if is_exact(trace) or not _is_numbered_by_vectors(trace):
         yield Verified(_sequence_fault(trace))
-    if is_exact(trace) or not is_plain(trace.header, "clocks"):
-        trace = with_one_vector_per_broadcast(trace)
-    is_message = kinds_of(trace.events, ("send", "recv"))
-    if is_exact(trace) or (is_message & ~with_clocks(trace.events)).any():  # Otherwise the clocks show any cycle.
+    lacks_clock = kinds_of(trace.events, ("send", "recv")) & ~with_clocks(trace.events)
+    trace = with_one_vector_per_broadcast(trace)
+    if is_exact(trace) or lacks_clock.any():  # Otherwise the clocks show any cycle.
         yield _of_messages(trace)
-    if trace.header.order != "per-node" and not is_plain(
-        trace.header, "clocks"
-    ):  # That of a plain trace is only a guess.
+    if trace.header.order != "per-node" and not has_mark(trace.header, GUESSED_ORDER):
         yield Verified(_against_lines(trace))
     yield check_hybrid_times(trace)
     if fault := effect_before_cause(trace, assumed=False):

@@ -16,12 +16,14 @@ D. S. Parker et al.: Detection of mutual inconsistency in distributed systems. I
 from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.causality.broadcasts import later_copies
 from dscheck.traces.causality.clock_table import ClockTable
+from dscheck.traces.causality.columns import TableTooLarge
 from dscheck.traces.causality.hybrid_schemes import HybridSchemes, Scheme
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, np
-from dscheck.traces.events.clock_kinds import HYBRID, LAMPORT
+from dscheck.traces.events.clock_kinds import HYBRID, LAMPORT, VECTOR
+from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import stated_ticks
 from dscheck.traces.finding import Fault, Omission
 from dscheck.traces.finding_kinds import FindingKind
@@ -138,6 +140,14 @@ class StandingClocks:
     def _described(self, event: int) -> str:
         table = self._table
         return f"{table.at_clock(event)}, after {table.cited(int(table.previous[event]))}"
+
+
+def has_vectors_of_a_scheme(trace: Trace) -> bool:
+    """Return whether the vectors of a trace fit in memory, and are taken to count only some kinds of event."""
+    try:
+        return StandingClocks(ClockTable(trace, VECTOR), Messages(trace)).scheme is not None
+    except TableTooLarge:
+        return False
 
 
 def missed_ticks(table: ClockTable) -> Marks:

@@ -558,9 +558,22 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     declared = header_value(trace.header, "delivery") or ()
     guarantees = [word for word in DELIVERY_WORDS if word in options.delivery or word in declared]
     is_asked = CHECK in options.checks or set(guarantees) - {"duplicates"}
-    if is_asked or is_exact(trace):
+    if is_exact(trace):
         return check(trace, *guarantees)
+    if is_asked:
+        return check(_without_vectors_of_schemes(trace), *guarantees)
     return _by_counting(trace, allows_duplicates=bool(guarantees))
+
+
+def _without_vectors_of_schemes(trace: Trace) -> Trace:
+    """Leave the order to the messages if the vectors count only some events, as those of causal multicast do."""
+    if not marks_of(trace.events, "vector").any():
+        return trace
+    from dscheck.traces.causality.standing_clocks import has_vectors_of_a_scheme
+
+    if not has_vectors_of_a_scheme(trace):
+        return trace
+    return replace(trace, events=packed(trace.events).changed(vector=[None] * len(trace.events)))
 
 
 def _by_counting(trace: Trace, *, allows_duplicates: bool) -> TraceFinding:

@@ -49,7 +49,7 @@ from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lo
 from dscheck.traces.checks.reading_doubts import declares_nodes, dependent_ties, unless_tie_decides, with_layout_remedy
 from dscheck.traces.events.arrays import Marks, distinct_numbers, np
 from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Fact, Trace
-from dscheck.traces.events.header_fields import RECORDER, has_mark, header_value, is_exact, is_loose
+from dscheck.traces.events.header_fields import RECORDER, has_mark, header_value, is_exact
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
     equals_no_copy,
@@ -339,7 +339,7 @@ def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Add an assumption to an acceptance that needed happens-before, if that relation was too large to compute."""
     if finding.outcome is not TraceOutcome.ACCEPTED or finding.check not in MESSAGE_CHECKS:
         return finding
-    has_loose_clocks = is_loose(trace.header) or header_value(trace.header, "ticks") == "some"
+    has_loose_clocks = not is_exact(trace) or header_value(trace.header, "ticks") == "some"
     if finding.check == causality.CHECK and has_loose_clocks and marks_of(trace.events, "vector").any():
         return finding  # Such vectors need not give that relation.
     ignores_times = finding.check == causality.CHECK and not (is_exact(trace) or has_declared_error(trace).any())

@@ -146,6 +146,11 @@ def lagging(ends: Sequence[End]) -> list[tuple[End, End]]:
     return [(end, ahead) for end, ahead in pairs if ahead]
 
 
+def in_group(group: str | None, reason: str) -> str:
+    """Begin a reason with its group, if it has one."""
+    return reason if group is None else f"in group {shortened(group)}, {reason}"
+
+
 def behind_phrase(end: End, ahead: End) -> str:
     """Say that a replica is behind."""
     ours, theirs = shortened(end.logged), shortened(ahead.logged)

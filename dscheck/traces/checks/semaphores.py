@@ -15,10 +15,9 @@ from dscheck.base.wording import counted, listed
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.events.event import CRASH, Trace
-from dscheck.traces.events.header_fields import header_value, is_plain, reads_lock_modes
+from dscheck.traces.events.header_fields import header_value, reads_lock_modes
 from dscheck.traces.events.packed_events import PERMITS, packed
 from dscheck.traces.exclusion.logged_holds import with_whole_holds
-from dscheck.traces.exclusion.regular_locks import lock_codes
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
 from dscheck.traces.wording.event_descriptions import witness
 from dscheck.traces.wording.time_formatting import format_offsets
@@ -40,14 +39,10 @@ class _Hold:
 
 
 def has_permits(trace: Trace) -> bool:
-    """Return whether some lock is a semaphore. Unless it is stated to be the capacity, a number that varies is none."""
+    """Return whether some lock is a semaphore."""
     events = packed(trace.events)
     has_count = events.with_other_fields([PERMITS]) & events.map_rows(lambda row: bool(row.holds), bool)
-    if not (has_count.any() and reads_lock_modes(trace)):
-        return False
-    values = map(str, events.field_values(PERMITS)[has_count])
-    counts = set(zip(lock_codes(trace)[has_count].tolist(), values, strict=True))
-    return is_plain(trace.header) or len(dict(counts)) == len(counts)
+    return bool(has_count.any()) and reads_lock_modes(trace)
 
 
 def with_compared_holds(trace: Trace) -> Trace:

@@ -35,8 +35,8 @@ from dscheck.traces.checks.elections import (
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import GROUP_NAMES, NOTHING, RESIGNED, Trace
-from dscheck.traces.events.header_fields import header_value, is_exact, is_plain
+from dscheck.traces.events.event import GROUP_NAMES, NOTHING, RESIGNED, Fact, Trace
+from dscheck.traces.events.header_fields import header_value, is_exact
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.exclusion.checker import Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.holder_order import with_order_of_lines, with_reliable_causes
@@ -270,7 +270,7 @@ class _Checker:
         own = [
             status
             for status in self._statuses
-            if not is_message[status.at] and not (status.reported and (is_plain(trace.header) or not status.role))
+            if not (is_message[status.at] or self._is_hearsay(status) or (status.reported and not status.role))
         ]
         elections = elections_in(own, self.roles, by_group=self.by_group)
         falls = (self._falling_term(one) for one in elections if one.group is not None or not self.by_group)
@@ -377,13 +377,15 @@ class _Checker:
 
     @cached_property
     def _claims(self) -> defaultdict[tuple[str, str | None], list[int]]:
-        """The events with a leader's role by node and group, without the reports of others that a plain trace has."""
+        """The events with a leader's role by node and group, without the reports of others."""
         claims: defaultdict[tuple[str, str | None], list[int]] = defaultdict(list)
-        has_reports = is_plain(self._trace.header)
         for status in self._statuses:
-            if status.role in self.roles.leading and not (has_reports and status.reported):
+            if status.role in self.roles.leading and not self._is_hearsay(status):
                 claims[status.node, status.group if self.by_group else None].append(status.at)
         return claims
+
+    def _is_hearsay(self, status: Status) -> bool:
+        return bool(status.reported) and Fact.HEARSAY in self._trace.edges.facts
 
     def _position(self, at: int) -> int:
         return int(self._positions[at])

@@ -73,6 +73,7 @@ MERGED = "merged"  # that in which it saves `FileOrigins.merges_histories`
 RECORDER = "recorder"  # says that `TraceRecorder` wrote the trace, and therefore generated its vector clocks
 REPLICATED_LOG = "replicated_log"  # says that the field `entry` is what a replica applies
 STATED_ORDER = "is_stated"  # says that an option or a mapping file has set `order`
+GUESSED_ORDER = "is_order_guessed"  # says that `order` is only what the lines suggest
 KINDS = OF_TRACE | HEADER_FIELDS
 _OWN_FORMATS = ("recorded", "driven", "simulation")  # of the traces whose events dscheck has collected itself
 
@@ -139,6 +140,11 @@ def is_plain(header: TraceHeader, subject: str = "") -> bool:
     return bool(header_value(header, "loose") if plain is None else plain)
 
 
+def has_other_lines(trace: Trace) -> bool:
+    """Whether nobody has said which lines with a clock are events, so that some may be none, or be unread messages."""
+    return is_plain(trace.header, "clocks")
+
+
 def is_program_log(trace: Trace) -> bool:
     """Whether a trace was read from what a program prints, and not from a format for traces."""
     return trace.is_guessed or trace.format == "log" or Fact.DECLARED in trace.edges.facts
@@ -168,7 +174,7 @@ def stated_ticks(trace: Trace) -> str | None:
 
 
 def is_loose(header: TraceHeader) -> bool:
-    """Whether a trace need not have every tick of its clocks, nor every message. See `checks.loose_traces`."""
+    """Whether a trace need not have every tick of its clocks, nor every message."""
     return bool(header_value(header, "loose")) and is_plain(header, "clocks")
 
 

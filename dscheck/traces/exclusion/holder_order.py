@@ -13,7 +13,13 @@ from dscheck.traces.causality.happens_before import NoOrder, happens_before
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.header_fields import STATED_ORDER, has_mark, header_with_order, is_exact, is_plain
+from dscheck.traces.events.header_fields import (
+    GUESSED_ORDER,
+    STATED_ORDER,
+    has_mark,
+    header_with_order,
+    is_exact,
+)
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.role_names import is_leader
 
@@ -23,7 +29,7 @@ BY_LINES = Assumption(AssumptionKind.ORDER, "The lines are in real-time order.")
 def with_order_of_lines(trace: Trace) -> Trace:
     """Declare the order of the lines if nothing else is stated or logged, and one file is not grouped by node."""
     events = packed(trace.events)
-    is_decided = is_exact(trace) or is_plain(trace.header) or has_mark(trace.header, STATED_ORDER)
+    is_decided = is_exact(trace) or has_mark(trace.header, GUESSED_ORDER) or has_mark(trace.header, STATED_ORDER)
     if is_decided or is_declared_total(trace) or events.marks("time").any():
         return trace
     is_one_log = len(events.files()[0]) == 1 or trace.edges.is_one_log

@@ -45,7 +45,9 @@ _NOTES: dict[Fact, tuple[AssumptionKind, str, frozenset[Subject]]] = {
     ),
     Fact.UNIT_GUESSED: (AssumptionKind.READING, "Timestamps are read as Unix time in {unit}.", frozenset()),
     Fact.DECLARED: (AssumptionKind.READING, "The checks see only the fields that are declared with `as`.", frozenset()),
-    Fact.LOGGED_CRASHES: (AssumptionKind.READING, "A crash ends the roles and locks of its node.", frozenset()),
+    Fact.FINAL_CRASHES: (AssumptionKind.READING, "A crash ends the roles and locks of its node.", frozenset()),
+    Fact.LOGGED_CRASHES: (AssumptionKind.READING, "The field `action=crash` reports a crash.", frozenset()),
+    Fact.HEARSAY: (AssumptionKind.READING, "A line that names a leader is a report on it.", frozenset()),
     Fact.PRESUMED_CRASHES: (AssumptionKind.READING, "Some nodes crash where no line reports it.", frozenset()),
     Fact.BY_COUNTER: (
         AssumptionKind.CLOCKS,

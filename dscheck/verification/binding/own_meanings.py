@@ -20,7 +20,7 @@ from dscheck.traces.events.header_fields import (
     is_plain,
     reads_lock_modes,
 )
-from dscheck.traces.events.packed_events import SHARED, PackedEvents, kinds_of, packed
+from dscheck.traces.events.packed_events import PERMITS, SHARED, PackedEvents, kinds_of, packed
 from dscheck.traces.events.stated_meanings import (
     APPLY,
     BY_ACTION,
@@ -30,6 +30,7 @@ from dscheck.traces.events.stated_meanings import (
     stated_key,
 )
 from dscheck.traces.events.stated_values import text_of
+from dscheck.traces.exclusion.regular_locks import lock_codes
 from dscheck.traces.logs.meaning.vocabulary import SHARED_MODES, words_in
 
 _CLOCKS = ("lamport", "vector", "hybrid")
@@ -46,7 +47,7 @@ def with_own_meanings(trace: Trace) -> Trace:
     if CLOCK.action in actions:
         trace = _with_joined_clocks(trace)
     if reads_lock_modes(trace):
-        trace = _with_modes(trace)
+        trace = _with_modes(trace if is_plain(trace.header) else _without_varying_permits(trace))
     return trace if is_exact(trace) else _with_stamps(trace)
 
 
@@ -109,6 +110,21 @@ def renumber(events: PackedEvents) -> None:
     order = np.lexsort((seq, node))
     first_of_node = np.searchsorted(node[order], node[order])
     seq[order] = np.arange(1, len(order) + 1) - first_of_node
+
+
+def _without_varying_permits(trace: Trace) -> Trace:
+    """Drop a key `permits` that varies for one lock. It then counts the free permits, and is no capacity."""
+    events = packed(trace.events)
+    has_count = events.with_other_fields([PERMITS]) & events.map_rows(lambda row: bool(row.holds), bool)
+    if not has_count.any():
+        return trace
+    values = map(str, events.field_values(PERMITS)[has_count])
+    counts = set(zip(lock_codes(trace)[has_count].tolist(), values, strict=True))
+    if len(dict(counts)) == len(counts):
+        return trace
+    events = events.copied()
+    events.drop_field(PERMITS)
+    return replace(trace, events=events)
 
 
 def _with_modes(trace: Trace) -> Trace:

@@ -10,25 +10,31 @@ from functools import partial
 
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import CRASH, Trace, marks_observation
-from dscheck.traces.events.header_fields import is_plain
+from dscheck.traces.events.event import CRASH, Fact, Trace, marks_observation
+from dscheck.traces.events.header_fields import GUESSED_ORDER, STATED_ORDER, has_mark, header_with_field, is_plain
 from dscheck.traces.events.packed_events import CodedColumn, SharedFields, packed
 from dscheck.traces.events.stated_meanings import STATED_MEANINGS
 from dscheck.traces.exclusion.logged_holds import without_holds
 from dscheck.traces.exclusion.regular_locks import lock_codes
+from dscheck.traces.wording.facts import with_facts
 
 _ONLY_LOCK = "the lock"
 _MEANT = frozenset({CRASH, *(row.action for row in STATED_MEANINGS.values())})  # the actions that checks read
 
 
 def with_plain_claims(trace: Trace) -> Trace:
-    """Leave on each event only the lock, role and term that it claims."""
+    """Leave on each event only the lock, role and term that it claims. Tell the checks what else was recognized."""
+    trace = with_facts(trace, Fact.FINAL_CRASHES)
+    if not has_mark(trace.header, STATED_ORDER):
+        trace = replace(trace, header=header_with_field(trace.header, GUESSED_ORDER, True))
     has_named_locks = is_plain(trace.header, "locks")
     trace = replace(trace, events=packed(trace.events).with_each_row(partial(_as_claim, names_locks=has_named_locks)))
     events = packed(trace.events)
     if has_named_locks and events.marks("holds").any():
         trace = _without_idle_steps(_with_named_releases(trace))
-    return _with_claimed_terms(trace) if is_plain(trace.header, "leaders") and events.marks("term").any() else trace
+    if is_plain(trace.header, "leaders") and events.marks("term").any():
+        trace = with_facts(_with_claimed_terms(trace), Fact.HEARSAY)
+    return trace
 
 
 def _as_claim(row: SharedFields, *, names_locks: bool) -> SharedFields:

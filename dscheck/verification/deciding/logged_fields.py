@@ -59,7 +59,7 @@ class LoggedFields:
     def reviewed(self, without_crashes: TraceFinding, check: Check, trace: Trace, file: str) -> TraceFinding:
         """Review leaders or locks. A crash ends them, provided that the log would show a later line of its node."""
         finding = without_crashes
-        trace = with_dated_subjects(with_facts(trace, Fact.LOGGED_CRASHES))
+        trace = with_dated_subjects(with_facts(trace, Fact.LOGGED_CRASHES, Fact.FINAL_CRASHES))
         with suppress(HiddenLines), gc_paused():
             run = ExclusionRun(trace, trace, self.output_of(trace, file), check, partial(_check_instead, check))
             if finding.outcome is not TraceOutcome.ACCEPTED and with_crash_effects(trace) is not trace:

@@ -106,7 +106,7 @@ class NodeGuess:
 
         trace = self._run.trace
         if self._rules is None:
-            return with_dated_subjects(with_facts(trace, Fact.LOGGED_CRASHES))
+            return with_dated_subjects(with_facts(trace, Fact.LOGGED_CRASHES, Fact.FINAL_CRASHES))
         return with_dated_subjects(trace) if self._is_declared else trace
 
     @cached_property

@@ -5,6 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+import dscheck
 from dscheck.conformance.step_order import with_early_sends
 from dscheck.traces.causality import vector_rules
 from dscheck.traces.causality.history_order import invocations_may_be_swapped
@@ -114,3 +115,14 @@ def test_only_a_declared_send_without_a_number_may_precede_its_timestamp(facts, 
     )
     trace = with_facts(trace, *facts)
     assert with_early_sends(trace, known_order(trace)).before(0, 1) == is_ordered
+
+
+@pytest.mark.parametrize("name_key", ["kind", "event"], ids=["own fields", "plain trace"])
+@pytest.mark.parametrize(("order", "outcome"), [(None, "accepted"), ("total", "rejected")])
+def test_only_a_stated_order_of_lines_is_refuted_by_a_message(name_key, order, outcome):
+    steps = [("a", "send", 1, 1), ("b", "recv", 1, 2), ("a", "recv", 2, 4), ("b", "send", 2, 3)]
+    records = [
+        {"node": node, name_key: kind, "msg": f"m{message}", "lc": clock} for node, kind, message, clock in steps
+    ]
+    (result,) = dscheck.verify(records, order=order).traces
+    assert result.outcome == outcome

@@ -104,8 +104,22 @@ def test_rejection_counts_the_offenders_and_corrects_the_first():
     text = f"{START}; b recv 2,2 from=a mid=m; a send 3,0 to=b mid=n; a local 4,0; b recv 4,3 from=a mid=n"
     finding = causality(dscheck.verify(log(text)))
     assert finding.core[0].place.line == 4
-    assert "{a: 1, b: 2}" in finding.reason
+    assert "[1, _] should result" in finding.reason
     assert "of 2 events" in finding.reason
+
+
+@pytest.mark.parametrize("exact", [False, True])
+@pytest.mark.parametrize(("clock", "is_sum"), [({"a": 3, "b": 2}, True), ({"a": 4, "b": 2}, False)])
+def test_rejection_says_whether_the_vectors_were_added(exact, clock, is_sum):
+    lines = [
+        {"node": "a", "kind": "send", "msg": 1, "vc": {"a": 1}},
+        {"node": "b", "kind": "recv", "msg": 1, "vc": {"a": 1, "b": 1}},
+        {"node": "a", "kind": "send", "msg": 2, "vc": {"a": 2}},
+        {"node": "b", "kind": "recv", "msg": 2, "vc": clock},
+    ]
+    reason = causality(dscheck.verify(lines, exact=exact)).reason
+    assert "[2, _] should result" in reason
+    assert ("adding the two clocks" in reason) == is_sum
 
 
 SENDS = "a send 1 recipients=c; a send 7 recipients=b,c; c recv 2"

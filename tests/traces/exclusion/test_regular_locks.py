@@ -49,7 +49,7 @@ def random_trace(rng):
         lines[1:] = sorted(lines[1:], key=lambda line: line["node"])
     text = "".join(f"{json.dumps(line)}\n" for line in lines)
     (trace,) = read_source(Source("trace", [text.encode()]), "native", ReadOptions())
-    return with_facts(trace, Fact.LOGGED_CRASHES) if rng.random() < 0.3 else trace
+    return with_facts(trace, Fact.FINAL_CRASHES) if rng.random() < 0.3 else trace
 
 
 @pytest.mark.parametrize(

@@ -50,7 +50,7 @@ class DeclaredRun:
         self._events = packed(trace.events)
         self._origins = origins_of(trace)
         trace = with_coarse_lines(trace, lambda: (origin.match.template.event for origin in self._origins))
-        self._trace = with_facts(trace, Fact.DECLARED)
+        self._trace = with_facts(trace, Fact.DECLARED, Fact.FINAL_CRASHES)
         is_declared = np.array([bool(origin.declared) for origin in self._origins], bool)
         is_declared[list(repeated_crashes(trace))] = False
         is_declared[self._first_starts()] = False

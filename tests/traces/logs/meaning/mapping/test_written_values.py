@@ -7,7 +7,7 @@ from tests.support.fixtures.log_reading import one
 from tests.support.fixtures.mapped_rows import notes
 
 GROUPS = "pattern = (?<n>[^,]*),(?<r>[^,]*),(?<t>.*)\nnode = n\n"
-MESSAGE = GROUPS + 'kind = r\nmsg = "m"\nheader.skew = 1ms\nts = t\n'
+MESSAGE = GROUPS + 'kind = r\nmsg = "m"\nheader.skew = 1ms\nheader.loose = false\nts = t\n'
 
 
 @pytest.mark.second_tier
