@@ -7,6 +7,7 @@ import pytest
 
 from dscheck.base.diagnostics import UserError
 from dscheck.cli.commands import run
+from dscheck.traces.verdict import TraceReport, Unreadable
 from tests.support.fixtures.run_files import config_of
 from tests.support.fixtures.tiered_cases import default, tiered
 
@@ -455,3 +456,9 @@ def test_the_meanings_are_the_events_of_a_run(tmp_path):
     config = config_of(tmp_path, verify=LOCK, progress="acquire")
     assert config.progress == config.events["acquire"]
     assert [pattern.text for pattern in config.faults.after] == ["acquire", "release"]
+
+
+def test_internal_error_beside_a_known_system_is_reported(monkeypatch):
+    failed = TraceReport((), errors=(Unreadable("a.log", 0, "internal error", is_fault=True),))
+    monkeypatch.setattr("dscheck.verification.runner.stated_words.verify_as_bound", lambda *_: failed)
+    assert run(["verify", *write(COUP), "--word", "seizing power=leader"]) == 4

@@ -105,7 +105,8 @@ def _without_rules(sources: Sequence[str | Trace], options: VerifyOptions, call:
     if extended := with_longer_mapping(system, options):
         report = verify_as_bound(sources, extended, call)
         is_decided = not report.errors and report.outcome is not TraceOutcome.UNKNOWN
-        if is_decided or report.interrupted or options.reading.mapping or Meaning.LEADER not in meanings:
+        is_cut_short = report.interrupted or any(error.is_fault for error in report.errors)
+        if is_decided or is_cut_short or options.reading.mapping or Meaning.LEADER not in meanings:
             return report
     elif options.reading.mapping:
         _refuse_templates(sources, options)
