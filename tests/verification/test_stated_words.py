@@ -177,6 +177,9 @@ CASES = {
     "its mistyped template": default(
         log(f"{TERMS}; {TURNS}"), "--rules roles.dsc --word '{node} garbs=acquire'", UNKNOWN
     ),
+    "its mistyped second template": default(
+        log(f"{TERMS}; {TURNS}"), f"--rules roles.dsc {LOCK} --word '{{node}} barges=acquire'", UNKNOWN
+    ),
     "a term under a key": (log(f"{LOCKING}; {SUCCESSION.format(2)}"), f"--rules lock_rules.dsc {CHAIRS}", ACCEPTED),
     "a shared term under a key": default(
         log(f"{LOCKING}; {SUCCESSION.format(1)}"), f"--rules lock_rules.dsc {CHAIRS}", REJECTED

@@ -40,6 +40,7 @@ from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.declared.views import DeclaredRun
+from dscheck.verification.binding.declared.word_declarations import needed_options
 from dscheck.verification.binding.rule_runs import RuleRun, template_uses, unmatched_notes
 from dscheck.verification.deciding import declared_slips
 from dscheck.verification.deciding.cases import Case, Check
@@ -67,7 +68,7 @@ _FIELDS_OF_CHECKS = (
 
 def declared_run(translated: Trace, options: VerifyOptions) -> DeclaredRun:
     """Return the views of a run whose events have the fields that `as` declares."""
-    return DeclaredRun(translated, shared_mapping_of(options.reading).header(TraceHeader()).nodes)
+    return DeclaredRun(translated, shared_mapping_of(options.reading).header(TraceHeader()).nodes, options.processes)
 
 
 class DeclaredCase:
@@ -278,6 +279,7 @@ def _remarks(
     trace = run.translated
     files = trace.files or (file,)
     inventory = rule_run.checker(trace, file).inventory
+    needed = needed_options(rule_run.given.words)
     unmatched: list[Template] = []
     for name in dict.fromkeys(template.event for template in rules.templates):
         wordings = [template for template in rules.templates if template.event == name]
@@ -293,6 +295,8 @@ def _remarks(
             elif options.finished:
                 remedy += " The run may also be stuck before that line; with `optional`, --finished checks that."
             yield Doubt(Cause.SETUP, f"No line matches `{name}`. {inventory.suggestion(name)}", remedy, declaration)
+        elif word := next((one for one in wordings if one in reader.unmatched and one.option in needed), None):
+            yield Doubt(Cause.SETUP, f"No line matches {word.option}.", "Correct it, or omit it if no line should.")
         else:
             unmatched += (one for one in wordings if one in reader.unmatched)
     yield from unmatched_notes(inventory, unmatched)

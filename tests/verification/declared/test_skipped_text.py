@@ -50,6 +50,19 @@ CASES = {
     "one name": ("a acquired the lock x; b acquired the lock x; a released the lock x", PRINTER, 1, None),
     "a shared term": ("a leads term 1; a quits; b leads term 1", ROLES, 3, 1),
     "two terms": ("a leads term 1; a quits; b leads term 2", ROLES, 0, None),
+    "a shared ballot": ("a leads, ballot (2, x); a quits; b leads, ballot (2, x)", ROLES, 3, None),
+    "a resignation from another shard": (
+        "b leads shard 5; b quits shard 5; a leads shard 7; a quits shard 5; b leads shard 7",
+        ROLES,
+        3,
+        None,
+    ),
+    "a name that only the acquire has": (
+        "a acquired the lock x; b acquired the lock y; a released the lock; b released the lock; b acquired the lock x",
+        PRINTER,
+        3,
+        None,
+    ),
     "an unread ending": (
         "a acquired the lock; a lost the lock; b acquired the lock; b released the lock",
         PRINTER,
@@ -122,6 +135,35 @@ def test_words_order_their_holders_by_counting_messages(order, code):
     Path("app.log").write_text("".join(f"2026-01-05 10:00:00.250 node {step}\n" for step in steps), "utf-8")
     words = {**LOCK, "{node} tells {to}": "send", "{node} hears {from}": "recv"}
     assert dscheck.verify("app.log", words=words, skew="1s").exit_code() == code
+
+
+@pytest.mark.parametrize(("last", "code"), [(1, 0), (2, 3)])
+def test_the_rest_of_an_entry_includes_what_a_bar_cuts_off(last, code):
+    Path("app.log").write_text(f"INFO|kv|r1 applied 1: SET|1\nINFO|kv|r2 applied 1: SET|{last}\n", "utf-8")
+    assert verified(declarations({"{node} applied {index}: {entry}": "apply"}).values()).exit_code() == code
+
+
+@pytest.mark.parametrize(("inner", "code"), [("Writer", 3), ("Reader", 0)])
+def test_a_reader_and_a_writer_of_one_number_may_be_two_nodes(inner, code):
+    hold = "{0} acquired {1} lock; {0} released {1} lock".format
+    nested = f"Reader 1 acquired read lock; {hold(f'{inner} 1', 'write')}; Reader 1 released read lock"
+    write_log(f"{hold('Writer 2', 'write')}; {nested}")
+    own = (
+        f'event {verb} = "{{node}} {verb} {{mode}} lock" as "lock=L hold={holds} mode={{mode}}"'
+        for verb, holds in (("acquired", "true"), ("released", "false"))
+    )
+    assert verified(own).exit_code() == code
+
+
+@pytest.mark.parametrize(("port", "code"), [("b", 1), ("c", 0)])
+def test_a_peer_is_the_node_that_an_option_names(port, code):
+    write_log("a sent to 5002 at 1; a sent to 5003 at 5; c got it at 2; b got it at 6")
+    own = [
+        'event sent = "{node} sent to {to} at {lc}" as "kind=send peer={to} lc={lc}"',
+        'event got = "{node} got it at {lc}" as "kind=recv lc={lc}"',
+    ]
+    Path("own.dsc").write_text("\n".join(own), "utf-8")
+    assert run(["verify", "app.log", "--rules", "own.dsc", "--node", f"5002={port}"]) == code
 
 
 def test_a_lone_release_counts_from_the_previous_line_of_its_node():

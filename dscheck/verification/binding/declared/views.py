@@ -1,7 +1,7 @@
 """What the checks and the rules see of a run of translated events."""
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -35,6 +35,7 @@ class DeclaredRun:
 
     Args:
         vector_order: the nodes of the entries of a listed vector clock, if the user has named them.
+        renamed: the options `--node`, by which a peer such as a port stands for a node.
 
     Attributes:
         translated: all matches, with each report at the node that it is about.
@@ -43,7 +44,8 @@ class DeclaredRun:
         vector_doubt: why the entries of the vector clocks cannot be assigned to nodes, or None.
     """
 
-    def __init__(self, trace: Trace, vector_order: Sequence[str] = ()) -> None:
+    def __init__(self, trace: Trace, vector_order: Sequence[str] = (), renamed: Mapping[str, str] = NOTHING) -> None:
+        self._renamed = renamed
         trace = with_dated_subjects(trace)
         self.translated = trace
         self.writers = writers_in(trace)
@@ -147,7 +149,7 @@ class DeclaredRun:
                 origins[at] = origins[at]._replace(declared=())
         events = self._events.changed(action=actions, other=others)
         events.set_field(ORIGIN, np.arange(len(origins)), origins)
-        return DeclaredRun(replace(self.translated, events=events), self._owners)
+        return DeclaredRun(replace(self.translated, events=events), self._owners, self._renamed)
 
     def for_checks(self) -> Trace:
         """Return the events that have an `as`, with only their declared fields, node and time."""
@@ -208,7 +210,9 @@ class DeclaredRun:
         column = partial(self._events.column_at, positions=self._declared)
         changed = {}
         if self._events.marks("peer").any():
-            changed["peer"] = [self._by_number.get(peer, peer) for peer in column("peer")]
+            stated = {peer: node for peer, node in self._renamed.items() if node in self.writers}
+            nodes_of_peers = self._by_number | {peer: stated[peer] for peer in stated.keys() - self.writers}
+            changed["peer"] = [nodes_of_peers.get(peer, peer) for peer in column("peer")]
         if reports := np.flatnonzero(self._events.with_other_fields([REPORTED_LEADER])[self._declared]).tolist():
             nodes, roles, others = map(column, ("node", "role", "other"))
             for at in reports:

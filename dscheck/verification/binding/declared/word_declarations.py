@@ -29,7 +29,7 @@ from dscheck.traces.events.stated_meanings import (
 from dscheck.traces.events.stated_values import with_following_unit
 from dscheck.traces.logs.meaning.vocabulary import plain_name, rank_of_key, unit_of_key
 from dscheck.traces.logs.sentences.lines import Sample
-from dscheck.traces.logs.sentences.words import BadWord, Word, word_of
+from dscheck.traces.logs.sentences.words import OPTIONAL, BadWord, Word, meaning_named, word_of
 
 ONLY_LOCK = "lock"  # the name of a lock that nothing names
 OF_EVERY_EVENT = ("node", "ts")
@@ -46,6 +46,12 @@ _NO_SPAN = Span(0, 0)
 def option_of(text: str, name: str) -> str:
     """Return a word as the user has typed it."""
     return f"--word {f'{text}={name}'!r}"
+
+
+def needed_options(words: Mapping[str, str]) -> set[str]:
+    """Return the `option` of each word that must match a line, since every run has events with its meaning."""
+    meanings = {text.replace('"', "'"): meaning_named(name) for text, name in words.items()}
+    return {option_of(text, meaning) for text, meaning in meanings.items() if meaning and meaning not in OPTIONAL}
 
 
 def refusal(text: str, name: str, problem: str, remedy: str) -> WrongQuestion:

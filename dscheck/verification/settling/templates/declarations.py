@@ -223,13 +223,18 @@ class _DeclaredReading:
             rules = replace(self._rules.rules, templates=tuple(self._templates_under(other)), rules={})
         except BadWord as error:
             raise TraceError(Place(run.file, 0), str(error)) from None
+        if _has_named_and_fixed_locks(rules.templates) and not _has_named_and_fixed_locks(self._rules.rules.templates):
+            raise TraceError(Place(run.file, 0), "only some lines of a hold would name its lock")
         timeout = context.supervisor.limits.remaining().timeout
         options = replace(context.options, checks=self._checks, context=0, timeout=timeout, drawn_from=None)
         files = run.trace.files or (run.file,)
-        again = PassContext(files, options, quiet, RuleRun(rules, self._rules.given, self._rules.sample))
+        rule_run = RuleRun(rules, self._rules.given, self._rules.sample)
+        again = PassContext(files, options, quiet, rule_run)
         results = [again.decider.decide(part.trace, part.file) for part in again.inputs.runs()]
         for reported in again.supervisor.errors:
             raise TraceError(Place(reported.file, reported.line), reported.message)
+        if rule_run.translator and (unread := next(iter(rule_run.translator.doubts.values()), None)):
+            raise TraceError(Place(run.file, 0), unread.problem.removesuffix("."))
         return results
 
     def completed(self, finding: TraceFinding, statement: Suggestion | None) -> TraceFinding:
@@ -262,6 +267,11 @@ class _DeclaredReading:
             steps.append("declare " + " and ".join(f"`{line}`" for line in lines))
         place = "" if present.issubset(other.words) else " instead of the present wording"
         return f"If {other.assumes}, {', and '.join(steps)}{place}." if steps else ""
+
+
+def _has_named_and_fixed_locks(templates: Sequence[Template]) -> bool:
+    declared = map(fields_of, templates)
+    return len({len(fields.get("lock", ())) > 1 for fields in declared if "hold" in fields}) > 1
 
 
 def _states_node(template: Template) -> bool:

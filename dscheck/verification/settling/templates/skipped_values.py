@@ -289,6 +289,8 @@ def _rises_like_a_time(numbers: Sequence[tuple[str | None, float]]) -> bool:
 def _may_divide_node(value: SkippedValue, overlap: Overlapping | None, check: str) -> bool:
     """Return whether a value may tell apart two holders that are taken for one node."""
     if overlap is Overlapping.NESTED:
+        if value.labels_node:  # `Reader 1` and `Writer 1` may be numbered apart.
+            return True
         # No role is reentrant. For a lock, `deciding.nested_holds` decides.
         return check == LEADERS and not _is_labelled_as_name(value) and COUNTERS.isdisjoint(value.label[-1:])
     if overlap is Overlapping.CROSSED:

@@ -136,7 +136,10 @@ class Weighing:
         return settle_doubt(finding, GuessTopic.NODE, FindingKind.GUESSED_NODE, self._captured_preamble)
 
     def _with_statements(self, guess: Guess[Suggestion]) -> Guess[Suggestion]:
-        """Let each named doubt give the templates of its reading. The statement of any other ends the result."""
+        """Let each named doubt give the templates of its reading. The statement of any other ends the result.
+
+        An overlap in another reading contradicts an acceptance, even if an unlogged kill could explain it.
+        """
 
         def alternatives(finding: TraceFinding) -> Alternatives:
             for one in guess.alternatives(finding):
@@ -144,7 +147,8 @@ class Weighing:
                 if one.name and one.statement and one.statement.words not in ({}, self._stated):
                     remedy = f"{self._reading.stating(one.statement)} {seen.remedy}"
                     seen = Doubt(seen.cause, seen.problem, remedy, seen.place)
-                yield one._replace(evidence=seen)
+                overlaps = (FindingKind.SILENT_LEADER,) if finding.outcome is TraceOutcome.ACCEPTED else ()
+                yield one._replace(evidence=seen, conflicts=(*one.conflicts, *overlaps))
 
         return guess._replace(alternatives=alternatives)
 
