@@ -57,6 +57,11 @@ CASES = {
     "values in snake case": (OVERLAP.replace("stringValue", "string_value"), {}, "rejected"),
     "old scopes in snake case": (OVERLAP.replace("scopeSpans", "instrumentation_library_spans", 1), {}, "rejected"),
     "only lists of locks": (OVERLAP.replace('{"stringValue": "jobs"}', '{"arrayValue": {}}'), {}, "unknown"),
+    "a lock with an empty value": (
+        span("a", "hold lock", 1, 5) + span("b", "hold lock", 2, 6).replace('{"stringValue": "jobs"}', "{}"),
+        {},
+        "unknown",
+    ),
     "mapped role with a word": (ACTIVE, WORD | {"mapping": "role = role"}, "rejected"),
     "dropped attributes of a log": (jaeger(("a", 1, [DROPPED]), ("b", 5, [])), {}, "unknown"),
     "poll with a server": (

@@ -15,6 +15,10 @@ from tests.support.fixtures.log_reading import one, read, refused
 from tests.support.fixtures.log_samples import ITF, JAEGER, OTLP
 
 
+def _object_at(text, line):
+    return json.JSONDecoder().raw_decode(text.split("\n", line - 1)[-1].lstrip())[0]
+
+
 def test_spans_are_messages_between_services() -> None:
     trace = one(OTLP)
     assert [(event.node, event.kind, event.msg, event.time) for event in trace.events] == [
@@ -29,9 +33,8 @@ def test_spans_are_messages_between_services() -> None:
     assert (first.peer, first.action) == ("back", "span b7ad6b7169203331")
     assert first.other["trace"] == "0af7651916cd43dd8448eb211c80319c"
     assert first.other["attributes"] == {"size": 12}
-    lines = OTLP.splitlines()
-    assert '"spanId": "b7ad6b7169203331"' in lines[first.place.line - 1]
-    assert '"spanId": "00f067aa0ba902b7"' in lines[trace.events[3].place.line - 1]
+    assert _object_at(OTLP, first.place.line)["spanId"] == "b7ad6b7169203331"
+    assert _object_at(OTLP, trace.events[3].place.line)["spanId"] == "00f067aa0ba902b7"
 
 
 def test_invalid_spans_are_reported() -> None:
@@ -58,13 +61,9 @@ def test_spans_of_jaeger_are_messages_between_services() -> None:
     assert [event.time for event in trace.events if event.action == "cache miss"] == [101, 301, 901, 911]
     first = trace.events[0]
     assert first.other["attributes"] == {"size": 12}
-    assert '"spanID": "a1"' in JAEGER.splitlines()[first.place.line - 1]
-    assert (
-        '"spanID": "b2"'
-        in JAEGER.splitlines()[
-            next(e for e in trace.events if e.msg == "a1/request" and e.node == "back").place.line - 1
-        ]
-    )
+    assert _object_at(JAEGER, first.place.line)["spanID"] == "a1"
+    receive = next(event for event in trace.events if event.msg == "a1/request" and event.node == "back")
+    assert _object_at(JAEGER, receive.place.line)["spanID"] == "b2"
 
 
 @pytest.mark.parametrize(

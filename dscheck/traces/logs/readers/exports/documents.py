@@ -1,4 +1,4 @@
-"""Splits an export into its JSON values, and finds the line of each record in a response."""
+"""Splits an export into its JSON values, and finds the line of each record or span in a response."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -20,8 +20,9 @@ PRETTY_PRINTED = lazy_pattern(r"\s*+\{ *+\n")
 FLUENT_FILE = lazy_pattern(r"([\w.-]++): \[(\d{10}\.\d++), (\{.*\})\]")
 # The sign of a response with many records, such as `"hits": [{`.
 BATCH = lazy_pattern(r'"(?:resourceLogs|resource_logs|hits|streams|entries)"\s*+:\s*+\[\s*+\{|"resultType"')
-_RECORD_ARRAYS = frozenset({"hits", "values", "entries", "logRecords", "log_records", "logs"})
-_MAX_DEPTH = 6  # levels of nesting around an OTLP log record, the deepest kind
+_RECORD_ARRAYS = frozenset({"hits", "values", "entries", "logRecords", "log_records", "logs", "spans"})
+_WITHOUT_RECORDS = frozenset({"resource", "scope", "processes", "resourceMetrics", "resource_metrics"})
+_MAX_DEPTH = 7  # levels of nesting around an OTLP span in a response of Tempo, the deepest kind of record
 
 
 def documents(source: Source) -> Iterator[tuple[int, Any, Lines]]:
@@ -34,7 +35,7 @@ def documents(source: Source) -> Iterator[tuple[int, Any, Lines]]:
             numbers = cursor.positions() if cursor.at("[") else [cursor.line]
             for number in numbers:
                 lines: Lines = {}
-                yield number, _located(cursor, lines, depth), lines
+                yield number, located(cursor, lines, depth), lines
         return
     for block in source.line_blocks(limit_length=False):
         for number, line in block.lines():
@@ -48,15 +49,15 @@ def documents(source: Source) -> Iterator[tuple[int, Any, Lines]]:
                 yield number, {"date": tagged[2], "tag": tagged[1], **document} if tagged else document, {}
 
 
-def _located(cursor: JsonCursor, lines: Lines, depth: int, key: str = "") -> Any:
+def located(cursor: JsonCursor, lines: Lines, depth: int = _MAX_DEPTH, key: str = "") -> Any:
     """Parse the next value, which has this key. Add the elements of its arrays to `lines`, down to some depth."""
-    if depth and cursor.at("{"):
-        return {name: _located(cursor, lines, depth - 1, name) for name in cursor.members()}
-    if not (depth and cursor.at("[")):
+    if not depth or key in _WITHOUT_RECORDS or not (cursor.at("{") or cursor.at("[")):
         return cursor.value()
+    if cursor.at("{"):
+        return {name: located(cursor, lines, depth - 1, name) for name in cursor.members()}
     elements = []
     for line in cursor.positions():
-        elements.append(_located(cursor, lines, 0 if key in _RECORD_ARRAYS else depth - 1))
+        elements.append(located(cursor, lines, 0 if key in _RECORD_ARRAYS else depth - 1))
         lines[id(elements[-1])] = line
     return elements
 

@@ -256,17 +256,9 @@ class RecordParser:
 
         place = self._place
 
-        def plain(value: Any) -> Any:
-            is_single = value.__class__ is dict and len(value) == 1
-            text = value.get("stringValue") if is_single else None
-            return text if text.__class__ is str else plain_value(value)
-
         def attributes(owner: Mapping[str, Any]) -> dict[str, Any]:
-            pairs = owner.get("attributes", [])
-            is_well_formed = pairs.__class__ is list and {dict}.issuperset(map(type, pairs))
-            if not is_well_formed:
-                pairs = objects_in(owner, place, "attributes")
-            return {str(one.get("key")): plain(one.get("value")) for one in pairs}
+            pairs = objects_in(owner, place, "attributes")
+            return {str(one.get("key")): plain_value(one.get("value")) for one in pairs}
 
         for of_resource in objects_in(document, place, "resourceLogs", "resource_logs"):
             resource = attributes(_object(of_resource, "resource"))
@@ -275,7 +267,7 @@ class RecordParser:
                 for written in objects_in(scope, place, "logRecords", "log_records", "logs"):
                     record = dict(zip(_otlp_names(tuple(written)), written.values(), strict=True))
                     own = attributes(record)
-                    payload = _otlp_payload(plain(record.get("body")) or record.get("eventname") or "", own)
+                    payload = _otlp_payload(plain_value(record.get("body")) or record.get("eventname") or "", own)
                     files = {key: own[key] for key in _label_keys(tuple(own)) if key.startswith("log.file.")}
                     stream = self._stream(files | resource) if files else without_file
                     labels = {**resource, **own, "level": _otlp_level(record), "trace": record.get("traceid")}

@@ -43,7 +43,6 @@ from dscheck.traces.logs.syntax.writer_labels import Label, label_of, labels_in
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
 _ID = re.compile(r"[0-9a-fA-F]+")
 _IN_BASE64 = re.compile(r"[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==")  # 8 or 16 bytes
-_SPAN_ID = re.compile(r'"(?:spanId|span_id|spanID)"\s*:')
 _SPAN_ID_NAMES = ("spanId", "span_id", "spanID")
 _SCOPES = ("scopeSpans", "scope_spans")
 _OLD_SCOPES = ("instrumentationLibrarySpans", "instrumentation_library_spans")
@@ -61,32 +60,6 @@ _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCoun
 _STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time")
 _ENDS = ("endTimeUnixNano", "end_time_unix_nano")
 _PARTS = frozenset({"attributes", "events", "tags", "logs"})  # members of a span that hold data, not further spans
-
-
-def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
-    """Map `id(object)` to the line of each object with a span id, by pairing the ids in the text and in the tree."""
-    owners: list[int] = []
-    stack: list[Any] = list(reversed(documents))
-    while stack:
-        value = stack.pop()
-        if isinstance(value, tuple):  # marks the position of a span id among the members of its owner
-            owners.append(value[0])
-        elif isinstance(value, list):
-            stack.extend(child for child in reversed(value) if isinstance(child, list | dict))
-        else:
-            for name, child in reversed(value.items()):
-                if name in _SPAN_ID_NAMES:
-                    stack.append((id(value),))
-                elif isinstance(child, list | dict):
-                    stack.append(child)
-    lines: list[int] = []
-    line = 1
-    counted = 0
-    for match in _SPAN_ID.finditer(text):
-        line += text.count("\n", counted, match.start())
-        counted = match.start()
-        lines.append(line)
-    return dict(zip(owners, lines, strict=True)) if len(owners) == len(lines) else {}
 
 
 def doubt_other_spans(source: Source, documents: list[Any], read: list[Any], lines: Mapping[int, int]) -> None:
@@ -211,7 +184,7 @@ def _field(of: Mapping[str, Any], place: Place, names: tuple[str, ...]) -> Any:
 def objects_in(of: Mapping[str, Any], place: Place, *names: str) -> list[dict[str, Any]]:
     """Return the array of objects under a key, which may have several spellings."""
     value = [] if (written := _field(of, place, names)) is None else written
-    if not isinstance(value, list) or not all(isinstance(element, dict) for element in value):
+    if not isinstance(value, list) or not {dict}.issuperset(map(type, value)):
         raise TraceError(place, f"`{names[0]}` must be an array of objects")
     return value
 
@@ -244,9 +217,9 @@ def _time(of: Mapping[str, Any], place: Place, *names: str) -> int:
 
 
 def _attributes(of: Mapping[str, Any], place: Place, repeated: list[str]) -> dict[str, Any]:
-    """Return the attributes of a resource, span or event as plain values."""
-    entries = objects_in(of, place, "attributes")
-    return attributes_of([(str(entry.get("key")), _plain(entry.get("value"))) for entry in entries], repeated)
+    """Return the attributes of a resource, span or event. An empty value stays `{}`, so that such a lock is doubted."""
+    pairs = ((str(entry.get("key")), entry.get("value")) for entry in objects_in(of, place, "attributes"))
+    return attributes_of([(key, value and plain_value(value)) for key, value in pairs], repeated)
 
 
 def attributes_of(pairs: list[tuple[str, Any]], repeated: list[str]) -> dict[str, Any]:
@@ -257,29 +230,22 @@ def attributes_of(pairs: list[tuple[str, Any]], repeated: list[str]) -> dict[str
     return attributes
 
 
-def _plain(value: Any) -> Any:
-    """Unwrap a scalar `AnyValue`. Arrays and key-value lists are left as they are."""
-    if not isinstance(value, dict) or len(value) != 1:
-        return value
-    ((kind, inner),) = value.items()
-    is_quoted_integer = isinstance(inner, str) and len(inner) < 20 and inner.removeprefix("-").isdecimal()
-    if kind.startswith("int") and is_quoted_integer:  # {"intValue": "7"}
-        return int(inner)
-    return inner if kind in _SCALARS else value
-
-
 def plain_value(value: Any) -> Any:
-    """Unwrap an `AnyValue` with all its parts, as the paths of a mapping see it."""
-    if isinstance(value, dict) and len(value) == 1:
-        ((kind, inner),) = value.items()
-        parts = inner.get("values", []) if isinstance(inner, dict) else None
-        if isinstance(parts, list) and all(isinstance(part, dict) for part in parts):
-            if kind.startswith("array"):
-                return [plain_value(part) for part in parts]
-            pairs = [(str(part.get("key")), plain_value(part.get("value"))) for part in parts]
-            if kind.startswith("kvlist") and not conflicting_keys(pairs):
-                return dict(pairs)
-    return None if value == {} else _plain(value)
+    """Unwrap an `AnyValue` with all its parts. An empty one is None, and a malformed one is left as it is."""
+    if not isinstance(value, dict) or len(value) != 1:
+        return None if value == {} else value
+    ((kind, inner),) = value.items()
+    if kind in ("intValue", "int_value") and isinstance(inner, str):  # {"intValue": "7"}
+        return int(inner) if len(inner) < 20 and inner.removeprefix("-").isdecimal() else inner
+    if kind in _SCALARS:
+        return inner
+    parts = inner.get("values", []) if isinstance(inner, dict) else None
+    if not isinstance(parts, list) or not all(isinstance(part, dict) for part in parts):
+        return value
+    if kind.startswith("array"):
+        return [plain_value(part) for part in parts]
+    pairs = [(str(part.get("key")), plain_value(part.get("value"))) for part in parts]
+    return dict(pairs) if kind.startswith("kvlist") and not conflicting_keys(pairs) else value
 
 
 def trace_of_spans(

@@ -14,6 +14,7 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.logs.readers.exports.documents import Lines, located
 from dscheck.traces.logs.readers.spans.attributes import meaning_of
 from dscheck.traces.logs.readers.spans.conversion import (
     attributes_of,
@@ -22,7 +23,6 @@ from dscheck.traces.logs.readers.spans.conversion import (
     kind_of_span,
     objects_in,
     of_writer,
-    span_lines,
     trace_of_spans,
     writer_of,
 )
@@ -53,7 +53,8 @@ def looks_like(head: str, _: str) -> str | None:
 def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read all spans of a file as one execution."""
     cursor = source.json_cursor()
-    document = cursor.value()
+    lines: Lines = {}
+    document = located(cursor, lines)
     cursor.end("traces")
     if not isinstance(document, dict):
         raise TraceError(Place(source.name, 1), "expected an object with `data`")
@@ -63,7 +64,6 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         document["data"] = [document["data"]]
     if document.get("errors"):
         source.doubt(0, "is a response with `errors`, so spans may be missing", Cause.INCOMPLETE)
-    lines = span_lines(cursor.text, [document])
     found = list(_spans(document, source.name, lines))
     doubt_other_spans(source, [document], [written for written, _ in found], lines)
     return (trace_of_spans([span for _, span in found], source.name, options, NAME, why, "us"),)

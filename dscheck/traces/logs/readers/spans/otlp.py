@@ -9,7 +9,8 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.logs.readers.spans.conversion import doubt_other_spans, span_lines, spans_of, trace_of_spans
+from dscheck.traces.logs.readers.exports.documents import Lines, located
+from dscheck.traces.logs.readers.spans.conversion import doubt_other_spans, spans_of, trace_of_spans
 from dscheck.traces.logs.readers.spans.record import Span
 from dscheck.traces.logs.syntax.files.sources import Source
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -35,19 +36,16 @@ def looks_like(head: str, _: str) -> str | None:
 def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read one JSON document, or one per line, as a single execution."""
     cursor = source.json_cursor()
+    skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
     documents: list[Any] = []
-    starts: list[int] = []
+    lines: Lines = {}
+    found: list[tuple[Any, Span]] = []
     while not cursor.at_end():
         line = cursor.line
-        document = cursor.value()
+        document = located(cursor, lines)
         if not isinstance(document, dict):
             raise TraceError(Place(source.name, line), "expected an object with `resourceSpans`")
         documents.append(document)
-        starts.append(line)
-    lines = span_lines(cursor.text, documents)
-    skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
-    found: list[tuple[Any, Span]] = []
-    for line, document in zip(starts, documents, strict=True):
         if own := list(spans_of(_inside(document), source.name, lines)):
             found += own
             if logs := document.get("resourceLogs") or document.get("resource_logs"):
