@@ -32,6 +32,7 @@ from dscheck.traces.logs.meaning.vocabulary import word_set, words_in
 from dscheck.traces.logs.meaning.word_classes import RELATION, SHARED_WORDS, TAKE, classes_in
 from dscheck.traces.logs.plain.unread_values import COUNTERS, IDS
 from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
+from dscheck.traces.logs.syntax.long_cells import with_long_cells
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, LEVEL
 
 _BY_LINES = ("log", "ndjson", "text", "csv", "native")  # the formats with one line for each record
@@ -216,6 +217,6 @@ def _with_titles(rows: Mapping[Place, str], files: Mapping[str, str]) -> dict[Pl
     titled = {}
     for place, row in rows.items():
         head = heads.get(Place(place.file, 1), "")
-        titles, cells = csv.reader((head, row), delimiter=max(",;\t|", key=head.count))
+        titles, cells = with_long_cells(csv.reader((head, row), delimiter=max(",;\t|", key=head.count)))
         titled[place] = " ".join(map("{}={}".format, titles, cells)) if len(titles) == len(cells) else row
     return titled

@@ -30,7 +30,8 @@ from dscheck.traces.logs.readers.mapped.context import FileContext
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.files.input_files import uncompressed_name
-from dscheck.traces.logs.syntax.files.sources import MAX_LINE_BYTES, LineBlock, Source
+from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
+from dscheck.traces.logs.syntax.long_cells import with_long_cells
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import TextRecord
 from dscheck.traces.logs.syntax.signals import STEP_KEY, resembles_event
@@ -294,11 +295,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             rows = _with_entries(rows, table, name, field, reader.skipped)
     if borrows_unit and (bare := next((name for name, field in timed if field == "ts"), None)):
         rows = _with_shown_units(rows, bare, units)
-    limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
-    try:
-        trace = rounded.attach_to(reader.trace(rows, NAME, why))
-    finally:
-        csv.field_size_limit(limit)
+    trace = rounded.attach_to(reader.trace(rows, NAME, why))
     if len(units) > 1:
         doubt = f"The columns of times in {source.name} are in {' and '.join(units)}. Convert them to one unit."
         trace = replace(trace, unit_doubt=doubt)
@@ -439,8 +436,9 @@ def _cells(
                     numbers.append(number)
                     yield text + "\n"
 
+    reader = csv.reader(lines(), delimiter=table.separator, skipinitialspace=True, strict=True)
     try:
-        for cells in csv.reader(lines(), delimiter=table.separator, skipinitialspace=True, strict=True):
+        for cells in with_long_cells(reader):
             start = numbers[0]
             if _RULE.fullmatch(table.separator.join(cells)):
                 skipped.add(start)

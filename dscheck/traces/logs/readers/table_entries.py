@@ -13,7 +13,8 @@ from dscheck.traces.logs.meaning.entries import EntryReader, LogEntry, names_wri
 from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.readers.csv_table import Table, table_in, unless_headerless
 from dscheck.traces.logs.readers.spans.record import Span
-from dscheck.traces.logs.syntax.files.sources import MAX_LINE_BYTES, Source
+from dscheck.traces.logs.syntax.files.sources import Source
+from dscheck.traces.logs.syntax.long_cells import with_long_cells
 from dscheck.traces.logs.syntax.origins import AROUND_WRITER, Namesakes, Origin, ScopedName, origin_of
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, TIME, LogRecord, TextRecord
@@ -70,34 +71,30 @@ def _row_entries(
     table = _table_of(source)
     node = dict(zip(table.fields, table.names, strict=True)).get("node")
     labels = _label_columns(table)
-    limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
-    try:
-        rows = _rows(source, table, skipped)
-        first = list(islice(rows, _SAMPLE))
-        times = _time_columns(table, [row for _, row, _ in first if row])
-        columns = sorted(filter(None, table.names), key=lambda name: name.lower() not in _MESSAGE_COLUMNS)
-        message = next((name for name in columns if name.lower() in _MESSAGE_COLUMNS), None)
-        origins = (_origin(row, labels) for _, row, _ in first)
-        namesakes = Namesakes(options.run.known_writers | {ScopedName(origin.name, origin.scope) for origin in origins})
-        skipped.writer_names.append(namesakes.given)
-        for line, row, text in chain(first, rows):
-            entry = LogEntry(line, text, row)
-            entry.texts = [*(row[name] for name in columns if name in row), text]
-            entry.has_message = message in row
-            has_whole_time = times and all(name in row for name in times)  # such as `Date` and `Time`
-            if has_whole_time:
-                row[TIME] = " ".join(row[name] for name in times)
-            if labels and (origin := _origin(row, labels)).name:
-                row[CONTAINER] = namesakes.distinct(ScopedName(origin.name, origin.scope))
-            reader.complete(entry)
-            if entry.time_key == TIME:
-                entry.time_key = "` and `".join(times)  # Reports add the outer backticks.
-            is_only_name = node in row and not any(map(names_writer, row))  # a column such as `process`
-            if node and is_only_name:
-                entry.writer = (*entry.writer, ("node", row[node]))
-            yield entry
-    finally:
-        csv.field_size_limit(limit)
+    rows = _rows(source, table, skipped)
+    first = list(islice(rows, _SAMPLE))
+    times = _time_columns(table, [row for _, row, _ in first if row])
+    columns = sorted(filter(None, table.names), key=lambda name: name.lower() not in _MESSAGE_COLUMNS)
+    message = next((name for name in columns if name.lower() in _MESSAGE_COLUMNS), None)
+    origins = (_origin(row, labels) for _, row, _ in first)
+    namesakes = Namesakes(options.run.known_writers | {ScopedName(origin.name, origin.scope) for origin in origins})
+    skipped.writer_names.append(namesakes.given)
+    for line, row, text in chain(first, rows):
+        entry = LogEntry(line, text, row)
+        entry.texts = [*(row[name] for name in columns if name in row), text]
+        entry.has_message = message in row
+        has_whole_time = times and all(name in row for name in times)  # such as `Date` and `Time`
+        if has_whole_time:
+            row[TIME] = " ".join(row[name] for name in times)
+        if labels and (origin := _origin(row, labels)).name:
+            row[CONTAINER] = namesakes.distinct(ScopedName(origin.name, origin.scope))
+        reader.complete(entry)
+        if entry.time_key == TIME:
+            entry.time_key = "` and `".join(times)  # Reports add the outer backticks.
+        is_only_name = node in row and not any(map(names_writer, row))  # a column such as `process`
+        if node and is_only_name:
+            entry.writer = (*entry.writer, ("node", row[node]))
+        yield entry
 
 
 def _label_columns(table: Table) -> list[str]:
@@ -122,10 +119,11 @@ def _rows(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple
             yield number, TextRecord(), text.strip()
     parsed, written = tee(lines)
     reader = csv.reader(parsed, delimiter=table.separator, skipinitialspace=True, strict=True)
+    rows = with_long_cells(reader)
     while True:
         number = table.above + reader.line_num + 1
         try:
-            cells = [cell.strip() for cell in next(reader)]
+            cells = [cell.strip() for cell in next(rows)]
         except StopIteration:
             return
         except csv.Error:

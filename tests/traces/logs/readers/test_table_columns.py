@@ -4,6 +4,7 @@ import csv
 
 import pytest
 
+import dscheck
 from dscheck.traces.logs.readers import read_source
 from dscheck.traces.logs.syntax.files.sources import source_of
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -78,3 +79,16 @@ def test_a_cell_may_be_as_long_as_a_line():
     limit = csv.field_size_limit()
     assert len(one(f"node,value\na,{'x' * 140_000}\n").events[0].value) == 140_000
     assert csv.field_size_limit() == limit
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("header", "acquire", "release"),
+    [("worker,lock,note,event", "lock_acquired", "lock_released"), ("node,lock,note,hold", "true", "false")],
+    ids=["named events", "native fields"],
+)
+def test_a_long_cell_does_not_prevent_a_verdict(tmp_path, header, acquire, release):
+    steps = [("a", acquire), ("a", acquire), ("a", release), ("a", release), ("b", acquire), ("b", release)]
+    rows = [f"{time},{node},jobs,{'x' * 140_000},{step}\n" for time, (node, step) in enumerate(steps, 1)]
+    (path := tmp_path / "locks.csv").write_text(f"ts,{header}\n" + "".join(rows), "utf-8")
+    assert dscheck.verify(path).exit_code() == 0

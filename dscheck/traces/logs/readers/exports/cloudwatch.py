@@ -25,8 +25,9 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning.custom_fields import pass_over
 from dscheck.traces.logs.meaning.detection.log_fields import uninterpreted_text
 from dscheck.traces.logs.meaning.mapping.expressions import ABSENT
-from dscheck.traces.logs.syntax.files.sources import MAX_LINE_BYTES, Source, plain_text
+from dscheck.traces.logs.syntax.files.sources import Source, plain_text
 from dscheck.traces.logs.syntax.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
+from dscheck.traces.logs.syntax.long_cells import with_long_cells
 from dscheck.traces.logs.syntax.service_logs.collected_messages import CHANNEL, IS_PART, message_lines, named_node
 from dscheck.traces.logs.syntax.service_logs.collection_times import runtime_time
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import LoggedLine, contradicted_keys
@@ -109,11 +110,7 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     """Yield the lines of the messages in order of time, with their log stream. A repeated event counts once."""
     is_json = source.head.lstrip().startswith(("{", "["))
     batches = _json_batches(source, skipped) if is_json else [_csv_events(source, skipped)]
-    limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
-    try:
-        ordered, listings, origins = _distinct_messages(batches, source.name, skipped)
-    finally:
-        csv.field_size_limit(limit)
+    ordered, listings, origins = _distinct_messages(batches, source.name, skipped)
     is_query = True in origins
     dates = [envelope[TIME] for _, envelope, _ in ordered]
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
@@ -442,7 +439,7 @@ def _csv_events(source: Source, skipped: SkippedLines) -> _Events:
     try:
         names = next(rows, [])
         repeated = [(at, name) for at, name in enumerate(names) if name in names[at + 1 :]]
-        for row in filter(any, rows):
+        for row in filter(any, with_long_cells(rows)):
             if row == names:  # the header of an appended export
                 skipped.add(rows.line_num)
                 continue
