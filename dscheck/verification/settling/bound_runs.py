@@ -161,9 +161,9 @@ class BoundRun:
 
         Those holds must agree in the new name. A hold with several acquires may fall apart although its ends agree.
         """
-        name = alternative.reading and alternative.is_stricter and alternative.reading.fields.get("lock")
+        name = alternative.reading.fields.get("lock") if alternative.reading else None
         cited = {witness.place for witness in finding.core}
-        if not (name and finding.outcome is TraceOutcome.REJECTED and len(cited) > 1):
+        if not (name and alternative.is_stricter and finding.outcome is TraceOutcome.REJECTED and len(cited) > 1):
             return False
         keys = paths_in(name)
         names = [[record.values.get(key) for key in keys] for record in self._binding.records_at(cited)]

@@ -177,6 +177,23 @@ def test_fast_decoder_agrees_with_the_general_decoder(text: str) -> None:
     assert repr(DECODER.decode(text)) == repr(fast)
 
 
+@pytest.mark.parametrize("way", ["extended", "absorbed", "set", "restored"])
+def test_further_field_is_found_however_it_was_stored(way) -> None:
+    plain, marked = Event("a", 1), Event("a", 2, other={"took": 3})
+    events = PackedEvents([plain])
+    if way == "extended":
+        events.extend([marked])
+    elif way == "absorbed":
+        events.absorb(PackedEvents([marked]))
+    elif way == "set":
+        events.extend([plain])
+        events.set_sparse("other", {1: marked.other})
+    else:
+        events = PackedEvents([plain, marked], frozenset({"other"})).changed(time=[1, 2]).restored()
+    assert events.with_other_fields(["took"]).tolist() == [False, True]
+    assert events.field_values("took").tolist() == [None, 3]
+
+
 def test_selected_events_can_be_extended() -> None:
     events = [Event(node, seq, lock=str(seq), term=seq) for seq in (1, 2) for node in "ab"]
     selected = PackedEvents(events).selected(np.array([3, 0]))
