@@ -7,6 +7,8 @@ names stay different.
 
 from collections.abc import Iterable, Iterator
 
+ESCAPED_BYTE = r"\\x[89a-f][0-9a-f]"  # a pattern for what a byte that is not UTF-8 becomes
+
 
 def decoded_blocks(blocks: Iterable[bytes]) -> tuple[Iterator[str], str]:
     """Return the text of a stream without its byte-order mark, and the name of its encoding, such as `utf-16le`."""

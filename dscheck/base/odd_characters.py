@@ -2,8 +2,10 @@
 
 import re
 
+from dscheck.base.decoding import ESCAPED_BYTE
+
 _ADVICE = {
-    r"(?<!\\)\\x[89a-f][0-9a-f]": "`{}` stands for a byte that is not UTF-8; save the file as UTF-8",
+    rf"(?<!\\){ESCAPED_BYTE}": "`{}` stands for a byte that is not UTF-8; save the file as UTF-8",
     "\0": "zero bytes suggest UTF-32, or UTF-16 without a byte-order mark; save the file as UTF-8",
     "\N{NO-BREAK SPACE}": "the line has a no-break space; type an ordinary one",
     "\x1b": "the line has the colour codes of a terminal; remove them",

@@ -5,7 +5,7 @@ import tomllib
 from pathlib import Path
 from typing import Any
 
-from dscheck.base.decoding import decoded
+from dscheck.base.decoding import ESCAPED_BYTE, decoded, is_decoded_exactly
 from dscheck.base.odd_characters import odd_character_advice
 
 
@@ -14,12 +14,16 @@ def read_toml(path: Path) -> dict[str, Any]:
 
     Raises:
         OSError: it cannot be read.
-        ValueError: it is not TOML.
+        ValueError: it is not TOML, or a string has a byte that is not UTF-8, and so would match no output.
     """
-    text = decoded(path.read_bytes())
+    data = path.read_bytes()
+    text = decoded(data)
     try:
-        return tomllib.loads(text)
+        table = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
         place = re.search(r"at line (\d+)", str(error))
         advice = odd_character_advice(text.split("\n")[int(place[1]) - 1]) if place else ""
         raise ValueError(f"{error}: {advice}" if advice else str(error)) from None
+    if not is_decoded_exactly(data) and (escape := re.search(ESCAPED_BYTE, str(table))):
+        raise ValueError(odd_character_advice(escape[0]))
+    return table

@@ -100,3 +100,33 @@ def test_toml_is_decoded_like_any_other_file(tmp_path):
     path.write_bytes('ready = "läuft"\n'.encode("cp1252"))
     with pytest.raises(ValueError, match="not UTF-8"):
         read_toml(path)
+    path.write_bytes("fail_on = 'Prüfsumme'\n".encode("cp1252"))
+    with pytest.raises(ValueError, match="not UTF-8"):
+        read_toml(path)
+
+
+@pytest.mark.parametrize("name", LOGS)
+def test_a_line_appended_in_utf_16_prevents_a_pass(result_of, name):
+    text = FILES[name][0]
+    assert result_of(name, text.encode() + text.splitlines(keepends=True)[-2].encode("utf-16-le"))[0] in (2, 3)
+
+
+@pytest.mark.parametrize(
+    ("word", "logged", "of_rules", "of_log", "code"),
+    [
+        ("Prüfsumme", "Prüfsumme", "utf-8", "cp1252", 2),
+        ("Prüfsumme", "Prüfsumme", "cp1252", "utf-8", 2),
+        ("ошибка", "ошибка", "utf-8", "cp1251", 2),
+        ("校验失败", "校验失败", "utf-16", "gbk", 2),
+        ("Prüfsumme", "Prüfsumme", "cp1252", "cp1252", 1),
+        ("Prüfsumme", "Größe", "utf-8", "cp1252", 0),  # Only a comment has the logged word.
+    ],
+)
+def test_a_word_in_another_encoding_is_refused(tmp_path, monkeypatch, word, logged, of_rules, of_log, code):
+    monkeypatch.chdir(tmp_path)
+    rules = (
+        f'event done = "done {{id}}"\noptional event bad = "{word} !"\nrule sound: len(bad) == 0 and len(done) > 0\n'
+    )
+    Path("rules.dsc").write_bytes(f"# Größe\n{rules}".encode(of_rules))
+    Path("app.log").write_bytes(f"done 1\n{logged} !\ndone 2\n".encode(of_log))
+    assert run(["verify", "app.log", "--rules", "rules.dsc"]) == code

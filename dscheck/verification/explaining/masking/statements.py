@@ -2,12 +2,10 @@
 
 import re
 from collections.abc import Collection, Iterable
-from contextlib import suppress
-from pathlib import Path
 
-from dscheck.base.source import SourceFile
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.wording.secrets import Secret
+from dscheck.verification.inputs.stated_texts import text_of_file, texts_of_options
 
 _IDENTIFIER = r"[^\W\d]\w*"
 _LITERALS = ("true", "false", "none")
@@ -31,12 +29,8 @@ class Statements:
         nodes: Collection[str],
         checks: Collection[str],
     ) -> None:
-        of_specs = "\n".join(map(_text_of, (options.spec, *specs)))
-        reading = options.reading
-        settings = (options.words, options.fields, options.constants, options.processes)
-        pairs = (f"{name}={value}" for setting in settings for name, value in setting.items())
-        patterns = filter(None, (reading.mapping, reading.pattern, reading.delimiter))
-        self._text = _without_spaces("\0".join((of_specs, _text_of(options.rules), *pairs, *patterns, *files)))
+        of_specs = "\n".join(map(text_of_file, (options.spec, *specs)))
+        self._text = _without_spaces("\0".join((of_specs, *texts_of_options(options), *files)))
         self._of_specs = set(re.findall(_IDENTIFIER, of_specs))
         self._nodes = nodes
         self._checks = checks
@@ -59,15 +53,6 @@ class Statements:
     def is_name(self, word: str) -> bool:
         """Return whether a word names a node, a check or a part of a spec, even if it is also a password."""
         return word in self._nodes or word in self._checks or word in self._of_specs
-
-
-def _text_of(path: str | None) -> str:
-    """Return the text of a spec or a rule file, with the files that it names. The report says if it cannot be read."""
-    with suppress(OSError):
-        if path is not None and Path(path).is_file():
-            source = SourceFile.read(Path(path))
-            return "\0".join(file.text for file in (source, *source.referenced))
-    return ""
 
 
 def _without_spaces(text: str) -> str:

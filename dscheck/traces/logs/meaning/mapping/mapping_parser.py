@@ -189,7 +189,7 @@ def _assembled(rules: list[Rule], settings: dict[str, Any], given: TimeDefaults)
 
 def _dedented(text: str) -> list[str]:
     """Split a mapping file into lines without their common indentation, which a draft copied from a report has."""
-    lines = text.removeprefix("\ufeff").splitlines()
+    lines = text.splitlines()
     return dedent("\n".join(lines)).split("\n") if "=" in text else lines
 
 

@@ -21,6 +21,7 @@ _LOST_LINE_END = {
 }
 # A last line without an end: all pairs, four in a row, or half a character.
 _NARROW_ENDING = lazy_pattern(rf"^{_PAIR}{{2,}}$|{_PAIR}{{4}}|\\x[0-9a-f]{{2}}$")
+_WIDE_TEXT = lazy_pattern(r"(?:[ -~]\0){6}")  # UTF-16, read as UTF-8
 _MIXED = "is not UTF-16 like the start of the file; text in another encoding, such as UTF-8, may have been appended"
 
 
@@ -35,8 +36,9 @@ def damaged_lines(text: str, encoding: str) -> Iterator[tuple[int, str]]:
         if at >= 0:
             yield text.count("\n", 0, at), "starts compressed data, which is not read"
     if encoding == "utf-8":
-        return
-    if lost := _LOST_LINE_END[encoding].search(text):
+        if "\0" in text and (wide := _WIDE_TEXT.search(text)):
+            yield text.count("\n", 0, wide.start()), "is UTF-16, unlike the start of the file; PowerShell appends that"
+    elif lost := _LOST_LINE_END[encoding].search(text):
         yield text.count("\n", 0, lost.start()), _MIXED
     elif _NARROW_ENDING.search(text.rpartition("\n")[2]):
         yield text.count("\n"), _MIXED
