@@ -96,6 +96,7 @@ KEYED = "a wants; b wants; a grabs lock=x; b grabs lock={0}; a frees lock=x; b f
 KEYED = KEYED.replace("; b grabs lock=x", "; b wants; b grabs lock=x; b frees lock=x")
 JOBS = KEYED.replace("lock=", "job=")
 DIMMER = "--spec dimmer.dsc --word '{node} sets {to}=dim'"
+MESSAGES = "--word '{node} sent {msg}=send' --word '{node} got {msg}=recv'"
 CASES = {
     "an end mark": default(
         log("a grabs; b grabs nothing; a frees; b grabs; b frees"), LOCK.replace("s=", "s$="), ACCEPTED
@@ -108,6 +109,8 @@ CASES = {
     ),
     "a run without a restart": (APPLIED, "--word applied=apply --word restarted=recover", ACCEPTED),
     "a misspelled name": default(APPLIED, "--word applied=apply --word aplied=recover", REFUSED),
+    "every id is sent again": default(log("a sent m1; a sent m1; b got m1"), MESSAGES, ACCEPTED),
+    "an id is sent again in an exact log": (log("a sent m1; a sent m1; b got m1"), f"{MESSAGES} --exact", REJECTED),
     # A rule file without `as`
     "turns beside rules": (log(TURNS), f"--rules turns.dsc {LOCK}", ACCEPTED),
     "overlap beside rules": default(log(OVERLAP), f"--rules turns.dsc {LOCK}", REJECTED),

@@ -25,7 +25,7 @@ class MessageReading(NamedTuple):
     """The rules and phrases for the messages of an input, and the columns of `peer` and `msg`.
 
     Attributes:
-        has_ids: some value is that of one send only, and of a receive.
+        has_ids: their key says so, or some value is that of one send only, and of a receive.
     """
 
     rules: list[Declaration]
@@ -151,14 +151,17 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
         return MessageReading(translated("msg", messages.column, nouns), [], {})
     rules = [Declaration("send.msg", sent.source), Declaration("recv.msg", received.source)]
     uses = Counter(str(sent.values.get(row)).removesuffix(".0") for row in sends)
-    has_ids = any(uses[name] == 1 for name in _ids_at(received, receives))
+    has_ids = _is_meant_as_id(survey, received) or any(uses[name] == 1 for name in _ids_at(received, receives))
     return MessageReading(rules, origin("message", [received]), {"msg": [received]}, has_ids)
 
 
 def _may_pair(survey: Survey, column: Column, rows: list[int]) -> bool:
     """Return whether a key may pair messages. A float under a key such as `payload` is more likely a measurement."""
-    is_meant_as_id = has_id_in_name(column) or "msg" in survey.stated.fields
-    return column.has_ids_at(rows) if is_meant_as_id else column.is_scalar_at(rows)
+    return column.has_ids_at(rows) if _is_meant_as_id(survey, column) else column.is_scalar_at(rows)
+
+
+def _is_meant_as_id(survey: Survey, column: Column) -> bool:
+    return has_id_in_name(column) or "msg" in survey.stated.fields
 
 
 def _ids_at(column: Column, rows: list[int]) -> set[str]:
