@@ -3,8 +3,8 @@
     a  send m1  lc=5  ts=10:00:02
     b  recv m1  lc=3  ts=10:00:01
 
-The clock of `b` is behind a message that it has received, so the check rejects. If the clock were 6, `--skew 0` would
-still reject the timestamps. The check has three parts, each a module of `dscheck.traces.causality`:
+The clock of `b` is behind a message that it has received, so the check rejects. If the clock were 6, the timestamps
+would still contradict `--skew 0`. The check has three parts, each a module of `dscheck.traces.causality`:
 
     part                 it runs if the trace has              it rejects, for example
     logged_clocks        Lamport, vector or hybrid clocks      a clock that goes back

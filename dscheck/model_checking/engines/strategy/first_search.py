@@ -134,7 +134,7 @@ def _may_restart_with_ranks(request: Request, auto: AutoReductions) -> bool:
 
 
 def _continues_large_search(request: Request) -> bool:
-    """Return whether the checkpoint holds an unreduced liveness search that has already outgrown step 1."""
+    """Return whether the checkpoint holds an unreduced liveness search that has already outgrown the first search."""
     if any(prop.is_respelled for prop in request.system.properties):
         return False  # Unless the check is irreducible, that search had an automaton, and is discarded.
     return any(prop.instances for prop in request.system.properties) and request.saved_states() > SMALL
@@ -152,11 +152,11 @@ def _has_symmetric_liveness(request: Request, auto: AutoReductions) -> bool:
 
 
 def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
-    """Return whether a liveness check has no reduction to restart with, unless a paced analysis finds one."""
+    """Return whether a liveness check has no reduction to restart with, unless a slow analysis finds one."""
     if not all(unpreserved_properties(request.system, name) for name in ANALYSES):
         return False
     if {"kept", "honest"} <= {variable.role for variable in request.system.variables}:
-        return False  # Votes may be dead, but step 1 of a Byzantine check has no pacer that would find them.
+        return False  # Finding its dead votes needs a restart, since no analysis runs beside this search.
     wanted = [name for name in auto.chosen if name != "symmetry" or request.engine in {"auto", "native"}]
     for name in sorted(wanted, key=lambda name: name != "symmetry"):  # Its analysis is the shortest.
         context = replace(context_of(request, [name], auto.cache), min_permutations=MIN_PERMUTATIONS)

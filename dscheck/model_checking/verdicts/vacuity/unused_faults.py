@@ -199,7 +199,8 @@ class _Setting:
                 return "cut" in declared | overridden and not self._has_fired("cut")
             case "crash":  # A limit on the processes that are down at once blocks it.
                 return self.process in settings.down
-            case "down" if settings.crash[self.process] == 0:  # The check or a constant has switched crashes off.
+            case "down" if settings.crash[self.process] == 0:
+                # `down` beside a literal `crash up to 0` is a slip. A check or a constant may turn crashes off.
                 options = self.checked.faults.options if self.checked.faults else ()
                 is_literal_zero = any(
                     option.name.name == "crash" and option.amount == syntax.Number(0) for option in options
