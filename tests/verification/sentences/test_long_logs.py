@@ -9,7 +9,7 @@ import pytest
 import dscheck
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
-from dscheck.traces.logs.sentences import matched_logs, skipped
+from dscheck.traces.logs.sentences import kept_lines, matched_logs
 from dscheck.traces.logs.sentences.words import word_of
 from dscheck.traces.logs.syntax.clock_parsing import clock_in_text
 from dscheck.traces.logs.syntax.fields import checked_values
@@ -34,8 +34,8 @@ def log_that_ends_with_overlap(folder, second_fork):
 
 @pytest.fixture
 def few_first_lines(monkeypatch):
-    monkeypatch.setattr(skipped, "_FIRST_LINES", 4)
-    monkeypatch.setattr(skipped, "_MIN_FIRST_LINES", 4)
+    monkeypatch.setattr(kept_lines, "_FIRST_LINES", 4)
+    monkeypatch.setattr(kept_lines, "_MIN_FIRST_LINES", 4)
 
 
 @pytest.mark.usefixtures("few_first_lines")

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from dscheck.traces.logs.sentences import skipped
+from dscheck.traces.logs.sentences import kept_lines
 from dscheck.verification.binding.plain import crossing_keys
 from tests.support.fixtures.sentence_logs import drafted, followed, verified
 
@@ -247,14 +247,14 @@ def test_the_draft_does_not_take_a_user_for_a_lock(tmp_path, steps, code):
 
 
 def test_a_search_for_crossing_holds_that_hits_its_limit_is_unknown(tmp_path, monkeypatch):
-    monkeypatch.setattr(skipped, "_MAX_CONTESTED", 8)
+    monkeypatch.setattr(kept_lines, "_MAX_CONTESTED", 8)
     log = written(tmp_path, holds(THREAD, "2+a 2-a " + "1+a 1+a 1-a 1-a " * 2 + CROSSED))
     assert [verified(log, options).exit_code() for options in (LOCK, f"{LOCK} --field node=node")] == [3, 0]
 
 
 def test_crossing_holds_of_two_locks_do_not_use_up_the_search(tmp_path, monkeypatch):
-    monkeypatch.setattr(skipped, "_FIRST_LINES", 4)
-    monkeypatch.setattr(skipped, "_MAX_CONTESTED", 12)
+    monkeypatch.setattr(kept_lines, "_FIRST_LINES", 4)
+    monkeypatch.setattr(kept_lines, "_MAX_CONTESTED", 12)
     lines = holds("P{node} [a] {verb} fork {value}", "1+1 1+2 1-1 1-2 " * 4)
     lines += holds("P{node} [{value}] {verb} fork 1", CROSSED)
     assert verified(written(tmp_path, lines), LOCK.replace("ed=", "ed fork {lock}=")).exit_code() == 3

@@ -15,7 +15,7 @@ plain traces holds for sentences.
 | `copied_lines` | Spares it most lines of a long log, by the experiments of `line_plans`. |
 | `matched_logs` | Applies both to a file. `names`, `clock_lines`, `own_roles` and `run_kills` complete the records. |
 | `holders` | Finds the node of a release that names none. |
-| `skipped` | Finds the values that the templates skip, and writes those that would capture one. |
+| `skipped` | Finds the values that the templates skip in the `kept_lines`. `longer_templates` would capture one. |
 | `kinds` | Groups a sample by the templates of the miner, and cuts such a template down to what matters. |
 | `drafting` | Guesses the meanings of the kinds, and their captures. `slots` says which value is which. |
 | `actors` | Corrects the node of such a guess, by comparing its lines with each other. |

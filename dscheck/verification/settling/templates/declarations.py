@@ -21,9 +21,9 @@ from dscheck.traces.logs.meaning.entries import entry_of_text
 from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.meaning.vocabulary import LEADING_ROLES, Meaning, rank_of_key
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
+from dscheck.traces.logs.sentences.kept_lines import KeptLines, MatchedLines
 from dscheck.traces.logs.sentences.lines import Sample, Sampled, Sentence, sentence_of
 from dscheck.traces.logs.sentences.matching import Line
-from dscheck.traces.logs.sentences.skipped import MatchedLines, TellingLines
 from dscheck.traces.logs.sentences.words import BadWord, Word, meaning_named, word_of
 from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
@@ -153,7 +153,7 @@ class _DeclaredReading:
 
     def skipped_values(self, findings: Sequence[TraceFinding]) -> SkippedValues:
         """Return the values that the templates skip in the lines of locks and leaders."""
-        telling: list[TellingLines] = []
+        kept: list[KeptLines] = []
         if LOCKS in self._checks or LEADERS in self._checks:
             cited = {witness.place for one in findings if one.check in self._checks for witness in one.core}
             files, codes = self._events.files()
@@ -165,8 +165,8 @@ class _DeclaredReading:
                 words = CodedColumn(self._codes[own], self.words)
                 line_at = partial(self._line_at, own)
                 matched = MatchedLines(file, lines[own], self._events.nodes()[1][own], words, line_at, len(files))
-                telling.append(matched.telling(cited))
-        return SkippedValues(self.words, self._stated_fields, telling)
+                kept.append(matched.kept(cited))
+        return SkippedValues(self.words, self._stated_fields, kept)
 
     def _line_at(self, positions: Numbers, at: int) -> Line:
         position = positions.item(at)

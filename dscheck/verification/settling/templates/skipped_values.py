@@ -22,15 +22,9 @@ from dscheck.traces.logs.plain import unread_values
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
 from dscheck.traces.logs.plain.unread_values import COUNTERS, GROUPS, NAMESPACES, Overlapping
 from dscheck.traces.logs.sentences.captured_types import term_in
-from dscheck.traces.logs.sentences.skipped import (
-    SkippedValue,
-    Telling,
-    TellingLines,
-    Token,
-    values_of_each_template,
-    values_of_holds,
-    with_capture,
-)
+from dscheck.traces.logs.sentences.kept_lines import KeptLine, KeptLines, Token
+from dscheck.traces.logs.sentences.longer_templates import with_capture
+from dscheck.traces.logs.sentences.skipped import SkippedValue, values_of_each_template, values_of_holds
 from dscheck.traces.logs.sentences.words import Word
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, LEVEL, TIME
 from dscheck.verification.binding.plain.alternatives import Alternatives, remedy_of
@@ -50,25 +44,25 @@ class SkippedValues:
 
     Args:
         fields: those of `--field`, which state an answer.
-        telling: the lines of each log, among which are those that its findings cite.
+        kept: the lines of each log, among which are those that its findings cite.
     """
 
-    def __init__(self, words: Sequence[Word], fields: Mapping[str, str], telling: Sequence[TellingLines]) -> None:
+    def __init__(self, words: Sequence[Word], fields: Mapping[str, str], kept: Sequence[KeptLines]) -> None:
         self._words = words
         self._fields = fields
-        self._lines = [line for own in telling for line in own.lines]
-        self._stretches = [stretch for own in telling for stretch in own.stretches]
-        self._unsearched = next((own.unsearched for own in telling if own.unsearched), None)
+        self._lines = [line for own in kept for line in own.lines]
+        self._stretches = [stretch for own in kept for stretch in own.stretches]
+        self._unsearched = next((own.unsearched for own in kept if own.unsearched), None)
 
     @cached_property
     def _stated(self) -> dict[str, str]:
         return {one.text: one.meaning.value for one in self._words}
 
-    def _claims(self, finding: TraceFinding) -> list[Telling]:
+    def _claims(self, finding: TraceFinding) -> list[KeptLine]:
         return [line for line in self._lines if line.word.meaning in _MEANINGS.get(finding.check, ())]
 
     def _captured(
-        self, tokens: Mapping[Telling, Token], name: str, assumes: str, fields: Mapping[str, str] | None = None
+        self, tokens: Mapping[KeptLine, Token], name: str, assumes: str, fields: Mapping[str, str] | None = None
     ) -> Suggestion | None:
         words = with_capture(self._words, tokens, name)
         return None if words is None else Suggestion(assumes, fields=fields or {}, words=words)
@@ -139,7 +133,7 @@ class SkippedValues:
             evidence, finer, finer, must_decide=is_likely, name=None if is_likely else DoubtName.SHARED_NODE
         )
 
-    def _by_dropped_keys(self, stretches: Sequence[Sequence[Telling]]) -> Alternatives:
+    def _by_dropped_keys(self, stretches: Sequence[Sequence[KeptLine]]) -> Alternatives:
         """A captured `{node}` replaces a key such as `host`, although each host may have a thread of that name."""
         lines = [line for stretch in stretches for line in stretch]
         for key in lines[0].dropped if lines else ():
@@ -204,7 +198,7 @@ class SkippedValues:
             return
         lines = [line for line in self._claims(finding) if line.field("mode") is None]
         cited = _cited(lines, finding)
-        tokens: dict[Telling, Token] = {}
+        tokens: dict[KeptLine, Token] = {}
         for values in values_of_each_template(lines).values():
             modes = (one for one in values if any(token.text.lower() in SHARED_WORDS for token in one.tokens.values()))
             for mode in list(modes)[-1:]:  # In `Reader 1 acquired read lock`, the first names the node.
@@ -226,7 +220,7 @@ class SkippedValues:
         if finding.check != LEADERS or "term" in self._fields:
             return
         lines = [line for line in self._claims(finding) if line.claim.begins and line.claim.term is None]
-        tokens: dict[Telling, Token] = {}
+        tokens: dict[KeptLine, Token] = {}
         is_accepted = finding.outcome is TraceOutcome.ACCEPTED
         for values in values_of_each_template(lines).values():
             terms = [value for value in values if _is_term(value)]
@@ -335,7 +329,7 @@ def _is_labelled_as_name(value: SkippedValue) -> bool:
     return not value.is_number and not _BEFORE_A_NAME.isdisjoint(label[-2:])
 
 
-def _may_name(value: SkippedValue, lines: Sequence[Telling]) -> bool:
+def _may_name(value: SkippedValue, lines: Sequence[KeptLine]) -> bool:
     uses = value.uses(lines)
     begun = {claim.node for claim, _ in uses if claim.begins}
     labels = (*value.label[-1:], *value.own_words)
@@ -385,10 +379,10 @@ def _is_term(value: SkippedValue) -> bool:
     return is_labelled and all(term_in(token.text) is not None for token in value.tokens.values())
 
 
-def _cited(lines: Sequence[Telling], finding: TraceFinding) -> list[Telling]:
+def _cited(lines: Sequence[KeptLine], finding: TraceFinding) -> list[KeptLine]:
     places = {witness.place for witness in finding.core if finding.outcome is TraceOutcome.REJECTED}
     return [line for line in lines if line.place in places]
 
 
-def _differs(value: SkippedValue, lines: Sequence[Telling]) -> bool:
+def _differs(value: SkippedValue, lines: Sequence[KeptLine]) -> bool:
     return len({value.tokens[line].text for line in lines if line in value.tokens}) > 1
