@@ -18,7 +18,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
-from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, doubted, unconfirmed
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, doubted, unconfirmed, with_omissions
 from dscheck.traces.finding_kinds import FindingKind
 
 R_co = TypeVar("R_co", covariant=True)  # another reading of a log, in the form that its check takes, such as a trace
@@ -56,7 +56,7 @@ class Alternative(NamedTuple, Generic[R_co]):
         reading: the log under this answer. If it cannot be built, it is None, and the evidence alone decides.
         statement: the options to suggest if the result depends on it.
         must_decide: the verdict does not stand if this reading is unknown. By default it must reach the opposite one.
-        conflicts: the kinds of finding that contradict the verdict, whatever their outcome.
+        conflicts: the kinds of finding or of further doubt that contradict the verdict, whatever their outcome.
         tolerated: the kinds of finding that do not contradict it, whatever their outcome.
         is_stricter: if both readings are rejected, this one has the more certain witnesses.
         name: the doubt that an acceptance gets if this reading contradicts it. The evidence of a named alternative is
@@ -125,7 +125,8 @@ def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Altern
     if other.kind in alternative.tolerated:
         return False
     if other.outcome is verdict.outcome is TraceOutcome.ACCEPTED:
-        return alternative.name is not None and _has_further_doubt(other, verdict)
+        further = _further_doubts(other, verdict)
+        return any(alternative.name is not None or doubt.kind in alternative.conflicts for doubt in further)
     if other.outcome in VERDICTS:
         return other.outcome is not verdict.outcome
     if verdict.outcome is TraceOutcome.ACCEPTED and other.cause is Cause.INCOMPLETE and other.kind in _UNLESS_GAPS:
@@ -136,10 +137,10 @@ def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Altern
     return alternative.must_decide
 
 
-def _has_further_doubt(other: TraceFinding, acceptance: TraceFinding) -> bool:
-    """Return whether another reading suggests a violation in a way in which the accepted one does not."""
+def _further_doubts(other: TraceFinding, acceptance: TraceFinding) -> list[Omission]:
+    """Return the ways in which another reading suggests a violation, and the accepted one does not."""
     known = {doubt.name for doubt in acceptance.doubts}
-    return any(doubt.cause is not Cause.VACUOUS and doubt.name not in known for doubt in other.doubts)
+    return [doubt for doubt in other.doubts if doubt.cause is not Cause.VACUOUS and doubt.name not in known]
 
 
 def _doubt(name: DoubtName, guess: Guess[R_co], alternative: Alternative[R_co]) -> Omission:
@@ -152,6 +153,8 @@ def _doubt(name: DoubtName, guess: Guess[R_co], alternative: Alternative[R_co]) 
 
 def _withheld(verdict: TraceFinding, other: TraceFinding | None, guess: Guess[R_co], evidence: Doubt) -> TraceFinding:
     """Return the unknown finding. After the evidence, it shows the violation in whichever reading has one."""
+    if other is not None and other.outcome is verdict.outcome is TraceOutcome.ACCEPTED:
+        other = with_omissions(other, *_further_doubts(other, verdict))
     shown = verdict if verdict.outcome is TraceOutcome.REJECTED else other
     if shown is not None and shown.reason:
         withheld = unconfirmed(shown, guess.kind, evidence)

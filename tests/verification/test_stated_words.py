@@ -131,8 +131,11 @@ CASES = {
     ),
     "ignored lines": (log(f"{TURNS}; a wants nothing"), f"--word 'wants nothing=ignore' {PROGRESS}", ACCEPTED),
     "the first meaning wins": default(
-        log("a wants; a grabs; b wants; b grabs what a frees; b frees"), PROGRESS, REJECTED
+        log("a wants; a grabs; b wants; b grabs what a frees; b frees"),
+        f"--word '{{node}} grabs what {{_}} frees=acquire' {PROGRESS}",
+        REJECTED,
     ),
+    "two nodes in a line": (log("a wants; a grabs; b wants; b grabs what a frees; b frees"), PROGRESS, UNKNOWN),
     "agreement": (log("a boots; b boots; a obeys a; b obeys a"), ELECTION, ACCEPTED),
     "ignored lines without `as`": (
         log("a boots; b boots; a obeys a; b obeys a; b obeys nobody"),

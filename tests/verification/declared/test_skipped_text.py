@@ -238,3 +238,96 @@ def test_a_silent_replica_is_found_in_records(node, code):
     words = {"applied {index}: {entry...}$": "apply"}
     assert dscheck.verify("app.log", words=words, finished=True).exit_code() == code
     assert verified(declarations(words).values(), finished=True).exit_code() == code
+
+
+HOLDS = [
+    'event enters = "P{node} enters" as "lock=L hold=true"',
+    'event leaves = "P{node} leaves" as "lock=L hold=false"',
+]
+HANDS = [
+    'event enters = "it to P{node}" as "lock=L hold=true"',
+    'event leaves = "P{node} hands it to" as "lock=L hold=false"',
+]
+TURNS = "P1 enters; P1 leaves; P2 enters; P2 leaves; P1 enters; {}; P2 leaves".format
+PAIRS = ['event did = "did" as "entry={cmd} index={index}"']
+COMMANDS = "node=a msg=did index=1 cmd=SET x; node=b msg=did index=1 cmd=SET {}".format
+CLOCKS = [
+    'event sent = "P{node} sent...clock {c}" as "kind=send lc={c}"',
+    'event got = "P{node} got...clock {c}" as "kind=recv lc={c}"',
+]
+HEARD = [*CLOCKS, 'event heard = "P{node} heard" as "kind=recv"']
+PING_PONG = "P1 sent it, clock 1; P2 got it, clock 2; P2 sent it, clock 3; P1 got it, clock 4; P1 sent it, clock 9"
+PEERS = ['event sent = "P{node} sent to {to}...clock {c}" as "kind=send peer={to} lc={c}"', CLOCKS[1]]
+SENDS = "P1 sent to {}, clock 1; P1 sent to 3, clock 5; P3 got it, clock 2; P2 got it, clock 2".format
+ADJOINING = ['event sent = "P{node} sent to {to} {c}" as "kind=send peer={to} lc={c}"', CLOCKS[1]]
+WRITERS = [
+    'event takes = "Writer {node} acquired write" as "lock=L hold=true"',
+    'event frees = "Writer {node} released write" as "lock=L hold=false"',
+]
+READS = "Reader {0} acquired read lock; {1}Reader {0} released read lock; ".format
+WRITES = "Writer {0} acquired write lock; Writer {0} released write lock; ".format
+EARLIER = READS(1, READS(2, "")) + WRITES(1) + WRITES(2)
+BALLOTS = ['event wins = "P{node} wins {t}" as "role=leader term={t}"']
+VECTORS = [one.replace("{c}", "{c...}$", 1).replace("lc=", "vc=") for one in CLOCKS]
+# The declarations, the lines, and the exit code.
+DECLARED = {
+    "other words after a pair": (PAIRS, COMMANDS("y"), 3),
+    "equal words after a pair": (PAIRS, COMMANDS("x"), 0),
+    "an overlap on one line": (HOLDS[::-1], TURNS("P2 enters.P1 leaves."), 3),
+    "a handover against the order of the file": (HOLDS, TURNS("P1 leaves.P2 enters."), 3),
+    "a handover in the order of the file": (HOLDS[::-1], TURNS("P1 leaves.P2 enters."), 0),
+    "a handover in one sentence": (HANDS[::-1], "P0 gives it to P1; P1 hands it to P2; P2 hands it to P1", 0),
+    "two wordings on one line": (
+        [*HOLDS, HOLDS[0].replace("} enters", "} barges")],
+        TURNS("P1 leaves; P2 enters.P1 barges."),
+        3,
+    ),
+    "a skipped clock behind its send": (HEARD, f"{PING_PONG}; P2 heard it, clock 4", 3),
+    "a skipped clock that advances": (HEARD, f"{PING_PONG}; P2 heard it, clock 10", 0),
+    "two receivers": (PEERS, SENDS("2 and 3"), 0),
+    "one receiver": (PEERS, SENDS("2"), 1),
+    "a clock after the receiver": (
+        ADJOINING,
+        "P1 sent to 2 3; P1 sent to 3 7; P3 got it, clock 4; P2 got it, clock 4",
+        1,
+    ),
+    "a writer inside an unread reader": (WRITERS, EARLIER + READS(1, WRITES(1)), 3),
+    "a writer after an unread reader": (WRITERS, EARLIER + READS(1, "") + WRITES(1), 0),
+    "two ballots": (BALLOTS, "P1 wins 2:a; P2 wins 2:b", 0),
+    "one ballot": (BALLOTS, "P1 wins 2:a; P2 wins 2:a", 1),
+    "vectors without brackets": (VECTORS, "Pa sent it, clock a:1 b:0; Pb got it, clock a:1 b:1", 0),
+    "the start of a vector": (
+        [one.replace("lc=", "vc=") for one in CLOCKS],
+        "Pa sent it, clock a:1 b:0; Pb got it, clock a:1 b:1",
+        3,
+    ),
+}
+
+
+@pytest.mark.parametrize(("own", "lines", "code"), DECLARED.values(), ids=DECLARED)
+def test_exit_code_of_declarations(own, lines, code):
+    write_log(lines.removesuffix("; "))
+    assert verified(own, order="total").exit_code() == code
+
+
+@pytest.mark.parametrize("name", ["other words after a pair", "an overlap on one line", "two receivers"])
+def test_blocks_are_read_like_single_lines(name):
+    own, lines, code = DECLARED[name]
+    write_log(lines)
+    with thresholds.fast_path(thresholds.AT_ONCE):
+        assert verified(own, order="total").exit_code() == code
+
+
+@pytest.mark.parametrize(("line", "code"), [("P2 enters.P1 leaves.", 3), ("P1 leaves; P2 enters", 0)])
+def test_a_word_does_not_hide_the_event_of_a_later_one(line, code):
+    write_log(f"P1 is up; {TURNS(line)}")
+    own = ['event up = "P{node} is up" as "role=follower"']
+    words = {"P{node} leaves": "release", "P{node} enters": "acquire"}
+    with thresholds.fast_path(thresholds.AT_ONCE):
+        assert verified(own, words=words, checks=["mutual-exclusion"]).exit_code() == code
+
+
+@pytest.mark.parametrize(("permits", "code"), [("3", 0), ("2", 1)])
+def test_a_field_states_the_number_of_permits(permits, code):
+    write_log("P1 enters; P2 enters; P3 enters; P1 leaves; P2 leaves; P3 leaves; P4 enters")
+    assert verified(HOLDS, fields={"permits": permits}).exit_code() == code

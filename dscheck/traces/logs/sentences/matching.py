@@ -26,12 +26,10 @@ from dscheck.traces.logs.meaning.word_classes import SECTION, classes_in, says_m
 from dscheck.traces.logs.plain.records import message_in
 from dscheck.traces.logs.sentences.captured_types import CAPTURED_TYPES, is_left_open
 from dscheck.traces.logs.sentences.lines import Sampled, Sentence, name_in
-from dscheck.traces.logs.sentences.peer_lists import listed_peers
 from dscheck.traces.logs.sentences.stated_captures import (
     WITH_ENTRIES,
     add_rest,
     complete_stated_values,
-    text_after_pair,
     text_after_template,
     without_pairs,
 )
@@ -41,6 +39,8 @@ from dscheck.traces.logs.syntax.record_table import Copies
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, HOST, TEXT, parse_line
 from dscheck.traces.logs.templates.near_matches import quoted_near_match
+from dscheck.traces.logs.templates.peer_lists import listed_peers
+from dscheck.traces.logs.templates.rests import text_after_pair
 
 EVENT = "event"
 AFTER_PEER = "@after_peer"
@@ -76,7 +76,7 @@ _FIELDS_OF_MEANINGS = {
 }
 _OF_SEVERAL_FIELDS = frozenset({"peer", "id", "type"})
 _NEXT_ENTRY = lazy_pattern(r"[,;]? *(?:[\w-]+ ?[:=] ?)?\d+(?![\w:.-])")  # `, 0` or ` b:0`
-_ACTOR = lazy_pattern(r"(?i)\b(reader|writer)[ _#-]*\Z")
+ACTOR = lazy_pattern(r"(?i)\b(reader|writer)[ _#-]*\Z")  # before a node. The two are often numbered apart.
 _WORD_OF_FIELD = lazy_pattern(r"[\w@-]+")
 
 
@@ -241,8 +241,8 @@ class WordMatcher(WordFinder):
             record[KEYS_OF_CAPTURES.get(first, first)] += f"/{captures[name]}"
         if word.meaning in STATED_MEANINGS:
             complete_stated_values(record, word, match)
-        if self._has_modes and "node" in word.names and (actor := _ACTOR.search(message, 0, match.start("node"))):
-            record["node"] = f"{actor[1]} {record['node']}"  # Readers and writers are often numbered apart.
+        if self._has_modes and "node" in word.names and (actor := ACTOR.search(message, 0, match.start("node"))):
+            record["node"] = f"{actor[1]} {record['node']}"
         if "to" in word.names:
             line.after_peer = listed_peers(record["to"], message[match.end("to") :])
 

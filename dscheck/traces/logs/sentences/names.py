@@ -16,11 +16,11 @@ from dscheck.traces.logs.sentences.holders import Holders
 from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of
 from dscheck.traces.logs.sentences.matched_logs import MatchedLog
 from dscheck.traces.logs.sentences.matching import EVENT, NAMES, REPORT, Line, is_recognized, node_keys
-from dscheck.traces.logs.sentences.peer_lists import receivers
 from dscheck.traces.logs.sentences.stated_captures import WITH_ENTRIES
 from dscheck.traces.logs.sentences.words import Word
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, LOGGER
+from dscheck.traces.logs.templates.peer_lists import receivers
 
 _DIGITS = lazy_pattern(r"\d+")
 _BEFORE_NODE = lazy_pattern(r"(\S*[^\W\d]\S*\s*|\S+)\{node\}")  # `Process ` or `[` in a template

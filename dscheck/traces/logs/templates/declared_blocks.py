@@ -23,6 +23,7 @@ from dscheck.traces.logs.templates.field_paths import at_path, paths_in
 from dscheck.traces.logs.templates.matching import Matches
 from dscheck.traces.logs.templates.message_keys import keys_in, pair_pattern
 from dscheck.traces.logs.templates.reports import action_of
+from dscheck.traces.logs.templates.rests import rest_finder
 
 _Value = TypeVar("_Value")
 # A key with more values in one block names requests or customers, not nodes, as in `client=10.0.3.7:51234`.
@@ -36,9 +37,12 @@ def declared_matches(block: EntryBlock, found: Matches) -> list[Match]:
     if template.logged_holes:
         records = block.fields(found.indices)
         columns += [[logged_text(record, hole) for record in records] for hole in template.logged_holes]
-    columns.append(
-        list(map(template.rest_after, found.matches)) if template.may_cut_value else [None] * len(found.matches)
-    )
+    if rest_of := rest_finder(template):
+        columns.append([rest_of(match, [match.string]) for match in found.matches])
+    elif template.may_cut_value:
+        columns.append(list(map(template.rest_after, found.matches)))
+    else:
+        columns.append([None] * len(found.matches))
     texts = _shared(list(zip(*map(_shared, columns), strict=True)))
     processes = found.values("pid") if "pid" in template.exact.groupindex else block.processes(found.indices)
     return list(map(Match, repeat(template), texts, _shared(processes)))

@@ -8,7 +8,9 @@ from typing import Any
 from dscheck.language.rules.event_fields import DeclaredField
 from dscheck.language.rules.matches import Match
 from dscheck.traces.errors import shortened
+from dscheck.traces.events.packed_events import COMPOUND_TERM
 from dscheck.traces.events.stated_meanings import BY_ACTION
+from dscheck.traces.logs.sentences.captured_types import term_in
 from dscheck.traces.logs.syntax.fields import FIELDS, is_placeholder
 from dscheck.traces.logs.templates.reports import action_of
 from dscheck.verification.binding.declared.fields import value_of
@@ -55,8 +57,11 @@ class FilledFields:
         self._unparsed = row.values if row else ()
         self._values: dict[str, dict[str, Any]] = {}  # by key and text
         for field in template.fields:
-            self._texts[field.key] = self._filled(field)
-            self._values[field.key] = self._converted(field.key)
+            texts = self._filled(field)
+            is_compound = field.key == "term" and all(isinstance(term_in(text), str) for text in set(texts))
+            key = COMPOUND_TERM if is_compound else field.key
+            self._texts[key] = texts
+            self._values[key] = self._converted(key)
         for at, text in enumerate(self._texts.get("ts", ())):
             if times[at] is None:
                 self.problems.setdefault(at, f"gives `ts` {shortened(text)}, not a time")
@@ -100,7 +105,8 @@ class FilledFields:
         if not self._texts:
             return repeat((), self._size)
         shared: dict[tuple[str, ...], tuple[str, ...]] = {}
-        return (shared.setdefault(texts, texts) for texts in zip(*self._texts.values(), strict=True))
+        rows = list(zip(*self._texts.values(), strict=True))
+        return map(shared.setdefault, rows, rows)
 
     def listed_clocks(self) -> Iterable[list[int] | None]:
         """Return the vector clock of each match if that is a list, such as `[2 0 1]`."""

@@ -3,7 +3,8 @@
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
+from operator import attrgetter
 from typing import Any
 
 from dscheck.base.wording import counted, listed
@@ -22,6 +23,7 @@ from dscheck.traces.lifetimes.subjects import with_dated_subjects, writers_in
 from dscheck.traces.logs.sentences.stated_captures import captures_resource
 from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.service_logs.run_logs import START_BY_RUNNER
+from dscheck.traces.logs.templates.peer_lists import receivers
 from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.traces.wording.facts import with_facts
 from dscheck.verification.binding.declared.rule_fields import set_rule_fields
@@ -51,13 +53,15 @@ class DeclaredRun:
         self.writers = writers_in(trace)
         self._events = packed(trace.events)
         self._origins = origins_of(trace)
-        trace = with_coarse_lines(trace, lambda: (origin.match.template.event for origin in self._origins))
+        templates = list(map(attrgetter("match.template"), self._origins))
+        self._templates = list(dict(zip(map(id, templates), templates, strict=True)).values())  # Hashing one is slow.
+        trace = with_coarse_lines(trace, lambda: (template.event for template in templates))
         self._trace = with_facts(trace, Fact.DECLARED, Fact.FINAL_CRASHES)
         is_declared = np.array([bool(origin.declared) for origin in self._origins], bool)
         is_declared[list(repeated_crashes(trace))] = False
         is_declared[self._first_starts()] = False
         self._declared = np.flatnonzero(is_declared)
-        self.counts = Counter([origin.match.template.event for origin in self._origins])
+        self.counts = Counter(map(attrgetter("event"), templates))
         self._owners = vector_order or natural_order(set(self._events.column_at("node", self._declared)))
         self._by_number = nodes_by_number(self._owners) or nodes_by_number(self.writers)
         self._knows_owners = bool(vector_order) or len(self._by_number) == len(self._owners)
@@ -109,7 +113,7 @@ class DeclaredRun:
 
     def names_all_nodes(self) -> bool:
         """Return whether every event has its node from the rule file."""
-        return all(origin.match.template.names_node for origin in self._origins)
+        return all(template.names_node for template in self._templates)
 
     def of_checked_events(self, values: Sequence[str]) -> list[str]:
         """Select, from a value for each match, those of the events `for_checks`."""
@@ -195,6 +199,8 @@ class DeclaredRun:
 
     def _rests(self) -> dict[int, str]:
         """Return the text after each template that may cut a value. Of two on one line, only that after both."""
+        if not any(template.may_cut_value for template in self._templates):
+            return {}
         rests = {at: origin.rest for at, origin in enumerate(self._origins) if origin.rest}
         if not rests:
             return {}
@@ -212,7 +218,9 @@ class DeclaredRun:
         if self._events.marks("peer").any():
             stated = {peer: node for peer, node in self._renamed.items() if node in self.writers}
             nodes_of_peers = self._by_number | {peer: stated[peer] for peer in stated.keys() - self.writers}
-            changed["peer"] = [nodes_of_peers.get(peer, peer) for peer in column("peer")]
+            nodes_of_peers = {node: node for node in self.writers} | nodes_of_peers
+            rests = (self._origins[at].rest for at in self._declared.tolist())
+            changed["peer"] = list(map(cache(partial(_peer_with, nodes_of_peers)), column("peer"), rests))
         if reports := np.flatnonzero(self._events.with_other_fields([REPORTED_LEADER])[self._declared]).tolist():
             nodes, roles, others = map(column, ("node", "role", "other"))
             for at in reports:
@@ -237,6 +245,16 @@ class DeclaredRun:
         named, _ = with_names(events, self._owners, self._trace.name)
         header = replace(self._trace.header, nodes=nodes_in(named))
         return replace(self._trace, header=header, events=named)
+
+
+def _peer_with(nodes: Mapping[str, str], peer: str | None, rest: str) -> str | None:
+    """Return the node that a peer names, or a list if the `rest` of its line goes on with other nodes."""
+    if peer is None:
+        return None
+    names = receivers(peer, rest, list(nodes)) if rest else []
+    if any(name in nodes for name in names[1:]):
+        return f"[{', '.join(nodes.get(name, name) for name in names)}]"
+    return nodes.get(peer, peer)
 
 
 def _ticks_entry(events: Sequence[Event], entry: int) -> bool:

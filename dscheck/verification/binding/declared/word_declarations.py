@@ -199,7 +199,8 @@ def _parts_of(name: str, source: str, present: Parts) -> Parts:
         if found is None:
             problem = f"--field {name}: `{term.strip()}` is neither a key nor a quoted text"
             raise WrongQuestion(problem, f"capture the value in a template, and skip the rest with `{DISCARD}`")
-        own: Parts = ("", found["key"], "") if found["key"] else (found["text"],)
+        is_key = found["key"] and not found["key"].isdecimal()  # `permits=3`
+        own: Parts = ("", found["key"], "") if is_key else (found["key"] or found["text"],)
         if found["key"] == name and (len(present) > 1 or (present and name == "node")):
             own = present
         parts[-1] += own[0]

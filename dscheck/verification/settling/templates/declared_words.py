@@ -19,6 +19,7 @@ from dscheck.language.rules.templates import Template, template_of
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.stated_meanings import FIELDS_OF_CAPTURES, IGNORE, LOCAL, MEANINGS, StatedMeaning
 from dscheck.traces.logs.meaning.vocabulary import Meaning
+from dscheck.traces.logs.sentences.matching import ACTOR
 from dscheck.traces.logs.sentences.words import BadWord, Word, word_of
 from dscheck.verification.binding.declared.word_declarations import (
     OF_EVERY_EVENT,
@@ -111,6 +112,9 @@ def _further_wording(word: Word, present: Sequence[DeclaredWord], line: int) -> 
     of_field = [one for one in present if field in fields_of(one.template)]
     locks = (fields_of(one.template).get("lock", ()) for one in of_field)
     template = declared(word, line, next((parts[0] for parts in locks if len(parts) == 1), ONLY_LOCK))
+    actor = ACTOR.search(word.text.partition("{node}")[0]) if {"node", "mode"} <= {*word.names} else None
+    if actor and not any(actor[0] in one.word.text for one in of_field):
+        template = with_fields(template, fields_of(template) | {"node": (f"{actor[1]}/", "node", "")})
     if all(one.template.option for one in of_field or present):
         return template
     return replace(template, event=f"other_{word.meaning}", option="")

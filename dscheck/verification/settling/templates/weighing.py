@@ -30,6 +30,7 @@ from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS
 from dscheck.traces.logs.sentences.drafting import TOPICS, Draft, DraftedWord, Drafter, with_skipped_value
 from dscheck.traces.logs.sentences.lines import Sample, Sampled, message_of, with_few_names
+from dscheck.traces.logs.sentences.matching import ACTOR
 from dscheck.traces.logs.sentences.slots import ordering_slots
 from dscheck.traces.logs.sentences.words import ENDINGS, Word, word_of
 from dscheck.traces.logs.templates.template_mining import with_named_holes
@@ -262,6 +263,13 @@ class Weighing:
     def _template_for(self, drafted: DraftedWord, member: Sampled) -> str:
         """Return the template for an unread line. A draft cannot tell that the `owl` of one rare line is a node."""
         captures = drafted.template.exact.groupindex.keys()
+        line = member.sentence.texts[0]
+        match = drafted.template.exact.search(line) if {"node", "mode"} <= captures else None
+        if match and (actor := ACTOR.search(line, 0, match.start("node"))):
+            members = (one for guess in drafted.guesses for one in guess.kind.members.values())
+            # The template for unread readers must not take the writers a second time.
+            if all(self._word_for(one) or actor[0] in one.sentence.texts[0] for one in members):
+                return drafted.template.text.replace(f"{DISCARD} {{node}}", f"{actor[0]}{{node}}")
         richer = [word for word in self._reading.words if not captures >= set(word.names)]
         return reworded(richer, drafted.meaning, member, self._reading.sample) or drafted.template.text
 
