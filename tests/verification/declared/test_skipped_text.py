@@ -269,6 +269,7 @@ WRITES = "Writer {0} acquired write lock; Writer {0} released write lock; ".form
 EARLIER = READS(1, READS(2, "")) + WRITES(1) + WRITES(2)
 BALLOTS = ['event wins = "P{node} wins {t}" as "role=leader term={t}"']
 VECTORS = [one.replace("{c}", "{c...}$", 1).replace("lc=", "vc=") for one in CLOCKS]
+DECIDES = declarations({"{node} decided {index}: {entry}": "decide"}).values()
 # The declarations, the lines, and the exit code.
 DECLARED = {
     "other words after a pair": (PAIRS, COMMANDS("y"), 3),
@@ -293,6 +294,14 @@ DECLARED = {
     ),
     "a writer inside an unread reader": (WRITERS, EARLIER + READS(1, WRITES(1)), 3),
     "a writer after an unread reader": (WRITERS, EARLIER + READS(1, "") + WRITES(1), 0),
+    "a hash that ends in dots": (DECIDES, "r1 decided 1: ab12cd...; r2 decided 1: ab12cd34ef", 0),
+    "another hash that ends in dots": (DECIDES, "r1 decided 1: ab12ce...; r2 decided 1: ab12cd34ef", 1),
+    "a word that ends in dots": (DECIDES, "r1 decided 1: x...; r2 decided 1: x", 0),
+    "dots after a later word": (
+        [one.replace('{e}"', '{e} now"', 1) for one in DECIDES],
+        "r1 decided 1: ab12cd now...; r2 decided 1: ab12cd34ef now...",
+        3,
+    ),
     "two ballots": (BALLOTS, "P1 wins 2:a; P2 wins 2:b", 0),
     "one ballot": (BALLOTS, "P1 wins 2:a; P2 wins 2:a", 1),
     "vectors without brackets": (VECTORS, "Pa sent it, clock a:1 b:0; Pb got it, clock a:1 b:1", 0),

@@ -144,9 +144,11 @@ class TextBlock(EntryBlock):
         return list(map(self._process, indices))
 
     def _process(self, at: int) -> str:
-        head = self._heads[at]
         logged = process_id(self._records[at]) if at in self._records else ""
         line = self.lines[at]
+        if "[" not in line and " -" not in line:  # Every tag with a process id has one of them.
+            return logged
+        head = self._heads[at]
         if process := logged or process_in_tag(line, head.body, has_header=head.has_header):
             return process
         if "[" not in line:

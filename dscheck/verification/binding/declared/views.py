@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import Any
 
 from dscheck.base.wording import counted, listed
+from dscheck.language.rules.template_patterns import SKIP
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
 from dscheck.traces.events.arrays import Numbers, np
@@ -16,7 +17,7 @@ from dscheck.traces.events.header_fields import REPLICATED_LOG, header_with_fiel
 from dscheck.traces.events.node_names import nodes_by_number
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.stated_meanings import AFTER_ENTRY, BY_ACTION, RESOURCE, TEMPLATE
-from dscheck.traces.events.stated_values import with_following_unit
+from dscheck.traces.events.stated_values import is_hash, with_following_unit
 from dscheck.traces.lifetimes.crashes import repeated_crashes
 from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
 from dscheck.traces.lifetimes.subjects import with_dated_subjects, writers_in
@@ -188,8 +189,10 @@ class DeclaredRun:
             origin = self._origins[at]
             if (offset := origin.declared_by_key.get("offset")) is not None:
                 context[at]["offset"] = with_following_unit(offset, rest)
-            else:
+            elif rest != SKIP:
                 context[at] |= {AFTER_ENTRY: rest, TEMPLATE: origin.match.template.word}
+            elif is_hash(entry := origin.declared_by_key[ENTRY]):  # A template takes the dots for punctuation.
+                context[at][ENTRY] = f"{entry}…"
         of_resources = [action for action, row in BY_ACTION.items() if row.is_of_resource]
         for at in np.flatnonzero(self._events.map_rows(lambda row: row.action in of_resources, bool)).tolist():
             origin = self._origins[at]
@@ -219,7 +222,9 @@ class DeclaredRun:
             stated = {peer: node for peer, node in self._renamed.items() if node in self.writers}
             nodes_of_peers = self._by_number | {peer: stated[peer] for peer in stated.keys() - self.writers}
             nodes_of_peers = {node: node for node in self.writers} | nodes_of_peers
-            rests = (self._origins[at].rest for at in self._declared.tolist())
+            of_entries = {id(template) for template in self._templates if template.may_cut_value}
+            origins = map(self._origins.__getitem__, self._declared.tolist())
+            rests = ("" if id(origin.match.template) in of_entries else origin.rest for origin in origins)
             changed["peer"] = list(map(cache(partial(_peer_with, nodes_of_peers)), column("peer"), rests))
         if reports := np.flatnonzero(self._events.with_other_fields([REPORTED_LEADER])[self._declared]).tolist():
             nodes, roles, others = map(column, ("node", "role", "other"))
