@@ -19,6 +19,7 @@ from dscheck.traces.events.event import ORDERS, Place, Trace
 from dscheck.traces.events.header_fields import (
     ANY_INITIAL,
     GUESSED,
+    GUESSED_ORDER,
     GUESSED_TYPES,
     HEADER_FIELDS,
     KINDS,
@@ -45,7 +46,9 @@ _CHOICES: dict[str, Collection[str]] = {
 }
 _SETTINGS = (*sorted(json_lines.OF_HEADER), *HEADER_FIELDS)
 # dscheck writes these, or its plugin reads them.
-_DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored", ANY_INITIAL, GUESSED, GUESSED_TYPES, MERGED})
+_DESCRIPTIVE = frozenset(
+    {"recorder", "seed", "settings", "ignored", ANY_INITIAL, GUESSED, GUESSED_ORDER, GUESSED_TYPES, MERGED}
+)
 # Likely wrong keys of a header, with the right ones. A user of `--skew` may write `skew` for `clock.skew`.
 _MISPLACED = {
     **{name.partition(".")[2]: name for name in json_lines.NESTED_FIELDS if name.startswith("clock.")},
