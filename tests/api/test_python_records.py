@@ -79,12 +79,14 @@ EVENTS = {
 NODES = {"enums": tuple(Enum("Node", "A B")), "UUIDs": (UUID(int=1), UUID(int=2))}
 
 
+@pytest.mark.second_tier
 @STORIES
 @pytest.mark.parametrize("form", FORMS.values(), ids=list(FORMS))
 def test_an_object_with_named_fields_is_an_event(form, order, outcome):
     assert dscheck.verify(map(form, holds(order))).outcome == outcome
 
 
+@pytest.mark.second_tier
 @STORIES
 @pytest.mark.parametrize("container", [list, pytest.param(as_log, marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize("events", EVENTS.values(), ids=list(EVENTS))
@@ -99,6 +101,7 @@ def test_words_name_either_spelling_of_an_enum(words):
     assert dscheck.verify(holds(FAULTY, events), words=meanings).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("terms", "outcome"), [((1, 2), "accepted"), ((1, 1), "rejected")])
 @pytest.mark.parametrize("role", [Enum("Role", "LEADER").LEADER, Enum("Role", {"L": "leader"}).L])
 @pytest.mark.parametrize("nodes", NODES.values(), ids=list(NODES))
@@ -129,6 +132,7 @@ def test_a_model_receives_the_values_of_operations_unchanged():
     assert dscheck.verify(history, model=Lamp).outcome == "accepted"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("key", "number"), [("time", float), ("time", int), ("sim_time", float)])
 @pytest.mark.parametrize(
     ("order", "times", "outcome"),

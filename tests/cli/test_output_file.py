@@ -68,6 +68,7 @@ def test_empty_file_or_one_with_another_suffix_is_replaced(dscheck, name, text):
     assert "REJECTED" in Path(name).read_text("utf-8")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", ["text", *TRACE_FORMATS])
 def test_earlier_report_is_replaced(dscheck, form):
     write("n1.log")

@@ -157,6 +157,7 @@ def test_an_interrupt_keeps_the_interval_so_far(monkeypatch):
     assert (report.exit_code(), pairs(report.tables[0])) == (130, [("enough", "1", "5")])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("arguments", "word"),
     [

@@ -530,6 +530,7 @@ def test_multicast_to_nobody_matches_only_a_step_that_executes_it(verify, body, 
     assert verify("tells", "0 tells true; 1 tells true", gossip(body), finished=False).outcome == outcome
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "outcome"),
     tiered(

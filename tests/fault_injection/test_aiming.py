@@ -54,6 +54,7 @@ STARTS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("node", "faults", "seed", "keys", "second"), STARTS.values(), ids=STARTS)
 def test_first_fault_meets_a_settled_program(simulation, node, faults, seed, keys, second):
     verdict, (fault,) = simulation([node], faults, seed, **keys).perform()
@@ -131,6 +132,7 @@ def test_two_faults_meet_if_max_down_allows_it(simulation):
     assert min(waits) < 0 < max(waits) < 0.05
 
 
+@pytest.mark.second_tier
 def test_second_fault_may_come_at_any_time_of_a_slow_start(simulation):
     faults = {"kinds": ["restart"], "count": 12, "max_down": 2, "after": []}
     _, injected = simulation(["works; sleep 2; ready"] * 3, faults).perform()
@@ -138,6 +140,7 @@ def test_second_fault_may_come_at_any_time_of_a_slow_start(simulation):
     assert 0.5 < max(waits) < 2.05
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("start_up", [0.1, 2])
 def test_last_restart_of_each_node_meets_a_fault_of_another(simulation, start_up):
     faults = {"kinds": ["restart", "pause"], "count": 24, "max_down": 2, "length": "1s", "after": []}

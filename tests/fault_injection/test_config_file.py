@@ -22,6 +22,7 @@ TWO_NODES = {"1": NODE, "2": NODE}
 PARTITIONS = {"nodes": TWO_NODES, "faults": {"kinds": ["partition"]}}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("keys", "named"),
     [

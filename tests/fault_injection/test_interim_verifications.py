@@ -68,6 +68,7 @@ def test_stall_between_two_faults_fails_the_run(tmp_path, monkeypatch):
     assert (verdict.outcome, verdict.problem_kind, len(faults)) == (FAILED, ProblemKind.STALLED, 1)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("node", "keys"),
     [

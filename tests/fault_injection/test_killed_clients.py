@@ -46,6 +46,7 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("lines", "rules", "outcome"), CASES.values(), ids=CASES)
 def test_only_an_interrupted_request_is_unknown(tmp_path, lines, rules, outcome):
     assert outcome_of(tmp_path, lines, rules) is outcome
@@ -82,6 +83,7 @@ HOLDS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("lines", "keys", "outcome"), HOLDS.values(), ids=HOLDS)
 def test_lock_that_awaits_a_killed_client_is_unknown(tmp_path, lines, keys, outcome):
     keys = {"rules": LOCK_RULES, "nodes": {"1": "a", "2": "b"}, "clients": {"c": "c"}, "progress": "asks"} | keys

@@ -44,6 +44,7 @@ BUSY_RUNS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("stages", "facts", "outcome"), tiered(BUSY_RUNS.values()), ids=BUSY_RUNS)
 def test_busy_run_is_rejected_only_without_headway(tmp_path, stages, facts, outcome):
     assert verdict_of(tmp_path, stages, **facts).outcome is outcome
@@ -93,6 +94,7 @@ WINS_SHARD = 'optional event shard = "{node} gets {shard} in {term}" as "role=le
 TWO_WINNERS = ["0 1 1 wins 1", "1 2 2 wins 1"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "keys", "ends_run"),
     [

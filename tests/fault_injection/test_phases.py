@@ -128,6 +128,7 @@ def test_outcome(simulation, keys, outcome):
     assert verdict.outcome is outcome, verdict
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("keys", "is_advised"),
     [

@@ -92,6 +92,7 @@ def test_script_is_verified_before_its_kill_and_never_omits_it(tmp_path):
     assert (0 < pause.seconds <= faults.length, kill.victims, kill.verifies_before) == (True, ("2",), True)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "script",
     [

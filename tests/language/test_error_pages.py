@@ -11,6 +11,7 @@ PAGES = sorted((PACKAGE / "language" / "errors").glob("DS0[1-47]*.md"))
 RETIRED = {"DS0313"}
 
 
+@pytest.mark.second_tier
 def test_wrong_examples_give_exactly_their_code() -> None:
     for page in PAGES:
         wrong = examples(page, "wrong")

@@ -58,6 +58,7 @@ def test_many_classes(seeds):
     assert processes.outcomes(seeds[plain:], is_plain=False)[processes.WARNED]
 
 
+@pytest.mark.second_tier
 def test_a_sample_of_slips_is_explained():
     assert slips.outcomes(SMALL_SPECS, 24)[slips.REFUSED]
 

@@ -60,6 +60,7 @@ def test_a_mistyped_template_gets_a_page_without_a_diagram(verified):
     assert "worker 1 obtained jobs" in summary_of(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("lines", [HEALTHY, OVERLAP])
 def test_the_page_begins_with_the_verdict_and_has_each_assumption(verified, lines):
     report = verified(lines)

@@ -29,6 +29,7 @@ CASES = {
     for path in sorted((ROOT / "tests/cases/doubts").glob("*.toml"))
     for name, case in tomllib.loads(path.read_text("utf-8")).items()
 }
+OF_LOCKS = [name for name in CASES if name.startswith("locks-")]
 each_case = pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 
 
@@ -52,9 +53,14 @@ def doubts_in(findings):
 
 
 @each_case
-def test_doubted_log_is_unknown_and_its_twin_is_accepted(case, verified):
+def test_doubted_log_is_unknown(case, verified):
     code, findings = verified(case, "doubted")
     assert (code, set(doubts_in(findings))) == (3, {case["doubt"]})
+
+
+@pytest.mark.second_tier
+@each_case
+def test_healthy_twin_is_accepted(case, verified):
     assert verified(case, "healthy")[0] == 0
 
 
@@ -71,9 +77,14 @@ def test_printed_statements_settle_the_doubt(case, verified):
         assert verified(case, "doubted", case["violating"])[0] == 1
 
 
-@pytest.mark.parametrize("name", [name for name in CASES if name.startswith("locks-")])
+@pytest.mark.parametrize("name", OF_LOCKS)
 def test_gaps_settle_no_doubt_about_holders(name, verified):
     assert verified(CASES[name], "doubted", "--gaps")[0] == 3
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", OF_LOCKS)
+def test_gaps_raise_no_doubt_about_holders(name, verified):
     assert not doubts_in(verified(CASES[name], "healthy", "--gaps")[1])
 
 

@@ -6,6 +6,7 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
+from tests.support.fixtures.tiered_cases import only_first
 
 # For each word of a story, dscheck's own fields.
 FIELDS = {
@@ -104,9 +105,7 @@ def outcome(folder, story, route, *, is_timed, exact):
     return dscheck.verify(log, **options).outcome
 
 
-@pytest.mark.parametrize(
-    "route", [ROUTES[0], *(pytest.param(one, marks=pytest.mark.second_tier) for one in ROUTES[1:])]
-)
+@pytest.mark.parametrize("route", only_first(ROUTES))
 @pytest.mark.parametrize(("story", "by_default", "if_exact"), TIMED + UNTIMED)
 def test_verdict_depends_only_on_exactness(tmp_path, story, by_default, if_exact, route):
     is_timed = (story, by_default, if_exact) in TIMED
@@ -143,7 +142,7 @@ def test_mapped_records_without_lines_of_their_own_may_be_those_of_threads(tmp_p
     assert dscheck.verify(log, mapping=mapping, assume=["shared-node"]).outcome == "accepted"
 
 
-@pytest.mark.parametrize("route", ROUTES)
+@pytest.mark.parametrize("route", only_first(ROUTES))
 @pytest.mark.parametrize(
     ("story", "expected"),
     [

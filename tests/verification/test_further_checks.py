@@ -36,6 +36,7 @@ def verified(folder, lines, *options, capsys):
     return code, shlex.split(suggested[1]) if suggested else []
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "layout",
     tiered(

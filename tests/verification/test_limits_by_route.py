@@ -43,6 +43,7 @@ PROSE = "".join(
     for at, (node, hold) in enumerate(OVERLAP)
 )
 # Each log has a violation, except where `exit_code` says otherwise.
+QUICK = ("own fields", "words", "words beside rules")
 ROUTES = {
     "own fields": {"log": lines(RECORDS)},
     "records in memory": {"log": RECORDS},
@@ -94,7 +95,9 @@ def stopped_reports(verify, cause, monkeypatch):
 
 
 @pytest.mark.parametrize("cause", [OutOfTime, pytest.param(OutOfMemory, marks=pytest.mark.second_tier)])
-@pytest.mark.parametrize("route", ROUTES)
+@pytest.mark.parametrize(
+    "route", [pytest.param(name, marks=() if name in QUICK else pytest.mark.second_tier) for name in ROUTES]
+)
 def test_limit_gives_an_unknown_result_unless_the_verdict_is_known(route, cause, tmp_path, monkeypatch):
     verify = verifier(route, tmp_path)
     complete = ROUTES[route].get("exit_code", 1)

@@ -131,6 +131,7 @@ def test_text_around_a_secret_stays(text):
     assert masked(text, VerifyOptions()) == text.replace("hunter2", "***")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "ending", ["Authorization: Bearer hunter{}ab", 'password="my hunter{}"', '{{"Authorization": "Basic hunter{}=="}}']
 )

@@ -14,6 +14,7 @@ def outcomes(folder, logs, rules=None, **options):
     return [result.outcome for result in dscheck.verify([folder / name for name in logs], **options).traces]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("index", "value", "outcome"),
     [
@@ -30,6 +31,7 @@ def test_declared_index_may_have_thousands_separators(tmp_path, index, value, ou
     assert outcomes(tmp_path, {"run.log": log}, rules) == [outcome]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("offset", "outcome"),
     [

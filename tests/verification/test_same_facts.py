@@ -25,6 +25,7 @@ def cases():
             yield pytest.param(subject, truth, kind, not is_one, id=f"{name}-{files}", marks=marks)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("subject", "truth", "kind", "has_several_files"), list(cases()))
 def test_every_route_gives_the_right_verdict(tmp_path, subject, truth, kind, has_several_files):
     codes = exit_codes(subject, kind, Random(kind), tmp_path, has_file_for_each_node=has_several_files)

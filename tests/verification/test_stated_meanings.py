@@ -26,6 +26,7 @@ from dscheck.verification.runner import verification
 from dscheck.verification.runner.verification import verify
 from tests.support.fixtures.run_files import needs_linux
 from tests.support.fixtures.sentence_logs import verified
+from tests.support.fixtures.tiered_cases import only_first
 
 
 class Story(NamedTuple):
@@ -344,6 +345,7 @@ def test_each_row_has_a_meaning_a_check_and_a_story():
     assert all(row.check == STORIES[name].check and row.check in NAMES for name, row in CHECKED_MEANINGS.items())
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "route"), CASES)
 def test_a_route_accepts_the_healthy_log(name, route):
     story = STORIES[name]
@@ -380,7 +382,9 @@ CAPTURES = {
 }
 
 
-@pytest.mark.parametrize("route", [by_text, by_own_fields, by_converted_fields, by_declarations, by_mapping])
+@pytest.mark.parametrize(
+    "route", only_first([by_text, by_declarations, by_own_fields, by_converted_fields, by_mapping], 2)
+)
 @pytest.mark.parametrize("name", CAPTURES)
 def test_a_route_reads_each_capture(name, route):
     common, healthy, faulty = CAPTURES[name]

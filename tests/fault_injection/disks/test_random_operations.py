@@ -14,6 +14,7 @@ def losses_of(seeds, folder):
     return sum((compare(seed, folder / str(seed)) for seed in seeds), Counter())
 
 
+@pytest.mark.second_tier
 def test_loss_of_power_leaves_an_allowed_state(tmp_path):
     assert losses_of(range(2), tmp_path).keys() & LOSABLE
 

@@ -24,6 +24,7 @@ from dscheck.fault_injection.workload.messages import (
     save,
 )
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, reply_of_command, timed_out
+from tests.support.fixtures.tiered_cases import only_first
 from tests.support.fixtures.workloads import MemoryStore
 
 NODES = ("1", "2", "3")
@@ -169,7 +170,7 @@ def test_verdict_on_the_final_logs(outcome_of, name):
     assert outcome_of(Replicas(end=end)) == expected
 
 
-@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize("layout", only_first(LAYOUTS, 3))
 @pytest.mark.parametrize(
     ("end", "expected"),
     [
@@ -260,6 +261,7 @@ def test_only_writers_get_appends_and_only_replicas_are_read(outcome_of):
     assert replicas.appended_at == {"3"}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("form", [list, str, iter, lambda log: [{"command": f"set {value}"} for value in log]])
 @pytest.mark.parametrize("name", ["no defect", "other order", "empty follower"])
 def test_class_needs_no_key_and_may_return_any_form(outcome_of, monkeypatch, form, name):

@@ -92,6 +92,7 @@ def test_few_clients_are_spread_over_the_nodes_as_writers(folder, clients, roles
     assert " ".join(("r" if is_reader else "w") + node for node, is_reader in found) == roles
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("keys", "problem"),
     [

@@ -179,6 +179,7 @@ def growth_with(text):
     return growth_of(lower(checked, plan.configuration), is_quick=True)
 
 
+@pytest.mark.second_tier
 def test_a_kept_message_does_not_fill_a_queue():
     text = TIMER.replace("Ask\n", "Ask kept\n", 1).replace("Client:", "Client[3]:")
     assert growth_with(text + "network: order fifo\n") is None

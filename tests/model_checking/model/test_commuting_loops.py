@@ -130,6 +130,7 @@ PLACES = ["step", "function"]
 BOTH_PLACES = pytest.mark.parametrize("in_function", [False, True], ids=PLACES)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("in_function", [False, pytest.param(True, marks=pytest.mark.second_tier)], ids=PLACES)
 @pytest.mark.parametrize("body", ACCEPTED)
 def test_an_accumulation_is_accepted_and_keeps_symmetry(body, in_function):

@@ -286,6 +286,7 @@ def answers(block):
     return [NUMBER.sub(lambda one: str(Fraction(one[2]) * UNITS.get(one[3], 1)), c.value) for c in block.claims]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds", [range(1), pytest.param(range(1, 3), marks=pytest.mark.second_tier), *further_seeds(3, 40)]
 )

@@ -112,6 +112,7 @@ invariant base: forall n in Node: n.asked or not n.leased and not n.restarted
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("claim", "off", "on"),
     [

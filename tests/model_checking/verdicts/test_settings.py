@@ -45,6 +45,7 @@ def report_of(declared, settings):
     return dscheck.check_text(f"{SPEC}    {declared}\ncheck c: {settings} expect holds\n", engine="definition")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("declared", "settings", "key", "value", "warning"),
     [

@@ -162,6 +162,7 @@ def guards_are_respected(seed):
     return 1
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds", [range(2), pytest.param(range(2, 12), marks=pytest.mark.second_tier), *further_seeds(12, 100)]
 )

@@ -549,6 +549,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.second_tier
 @cases(REFUSED)
 def test_an_invalid_search_is_refused(row):
     search, phrase = row
@@ -597,6 +598,7 @@ STATED = {
 }
 
 
+@pytest.mark.second_tier
 @cases(STATED)
 def test_a_pass_states_what_it_left_out(row):
     search, phrase = row

@@ -341,6 +341,7 @@ FIRST_LINE_LOST = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("text", "options", "expected"), FIRST_LINE_LOST.values(), ids=FIRST_LINE_LOST)
 def test_shiviz_log_may_begin_anywhere(tmp_path, text, options, expected):
     lines = log("; ".join(line.replace(" ", " step ") for line in text.split("; ")))

@@ -11,9 +11,11 @@ from dscheck.traces.checks import causality
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.logs.syntax.clock_parsing import hybrid_in_text
+from tests.support.fixtures.tiered_cases import only_first
 from tests.support.generators.executions import causes, renumbered, trace_of
 
 SEEDS = range(500)
+each_block_of_seeds = pytest.mark.parametrize("seeds", only_first([SEEDS[:100], SEEDS[100:]]))
 SECOND = 10**9
 START = 1_741_946_401 * SECOND
 
@@ -64,9 +66,10 @@ def cluster_run(rng):
     return renumbered(events)
 
 
-def test_a_clock_that_ticks_at_writes_passes_only_if_it_keeps_the_clock_condition():
+@each_block_of_seeds
+def test_a_clock_that_ticks_at_writes_passes_only_if_it_keeps_the_clock_condition(seeds):
     faulty = 0
-    for rng in map(Random, SEEDS):
+    for rng in map(Random, seeds):
         events = cluster_run(rng)
         is_changed = rng.random() < 0.6
         if is_changed:
@@ -80,7 +83,7 @@ def test_a_clock_that_ticks_at_writes_passes_only_if_it_keeps_the_clock_conditio
         assert passes <= is_right, events
         assert passes or is_changed, finding.reason
         faulty += not is_right
-    assert faulty > 100
+    assert faulty > len(seeds) / 5
 
 
 def test_a_send_that_forgets_its_tick_is_no_scheme():
@@ -93,9 +96,10 @@ def test_a_send_that_forgets_its_tick_is_no_scheme():
     assert causality.check(trace_of(events, other={"loose": True})).kind == "duplicate"
 
 
-def test_the_physical_part_is_compared_in_its_own_unit():
+@each_block_of_seeds
+def test_the_physical_part_is_compared_in_its_own_unit(seeds):
     outcomes = set()
-    for rng in map(Random, SEEDS):
+    for rng in map(Random, seeds):
         unit, skew = rng.choice((1, 10**3, 10**6, SECOND)), rng.choice((10**6, 50 * 10**6, SECOND))
         times = [START + 20 * SECOND * at + rng.randrange(SECOND) for at in range(3)]
         parts = [(time + rng.randrange(-3 * skew, 3 * skew)) // unit for time in times]

@@ -254,6 +254,7 @@ def test_ticks_need_a_clock():
     assert not dscheck.verify(holds, order="total", ticks="every").ok
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("receivers", ["[b, c]", "['b', 'c']", "(b, c)", "b,c", "b, c", "b and c", "[b c]"])
 @pytest.mark.parametrize("template", ["{node} posts to {to} at {lc}", "{node} posts at {lc} to {to}"])
 def test_template_reads_a_list_of_receivers(tmp_path, template, receivers):

@@ -43,6 +43,7 @@ def written(records, path):
     return path
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("numbers", "outcome"), one_healthy(NUMBERS.values()), ids=NUMBERS)
 def test_a_log_may_count_in_any_style(numbers, outcome, tmp_path):
     records = records_with(numbers)

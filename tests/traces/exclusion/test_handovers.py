@@ -49,6 +49,7 @@ CASES = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("lease", [None, pytest.param("30s", marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize(("holds", "outcome"), tiered(CASES.values()), ids=CASES)
 def test_ties_are_accepted_if_long_or_many(tmp_path, holds, outcome, lease):

@@ -149,6 +149,7 @@ def test_read_before_its_write(tmp_path, check, writer):
     assert verify(tmp_path, calls, check).outcome == expected.get((check, writer), "accepted")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("calls", "outcome"), one_healthy(OF_STORES.values()), ids=OF_STORES)
 def test_key_of_a_store_may_start_with_any_value(tmp_path, calls, outcome):
     assert verify(tmp_path, in_sequence(*calls)).outcome == outcome

@@ -104,6 +104,7 @@ def test_first_receive_may_have_no_send(verify, last, code):
     assert verify(*lines, mapping="node = node\nkind = kind\nlc = lc").exit_code() == code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("key", "sent", "merged", "unmerged"),
     [("vector_clock", "[{a,1}]", "[('a', 1), ('b', 1)]", "[{b,1}]"), ("lamport", "Clock(4)", "Clock(5)", "Clock(3)")],

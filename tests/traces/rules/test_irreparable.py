@@ -27,6 +27,7 @@ def marks(report) -> dict[str, bool]:
     return {one.check: IRREPARABLE in one.data for one in report.traces[0].findings if one.outcome == "rejected"}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("rule", "log", "is_irreparable"),
     [

@@ -151,6 +151,7 @@ def test_override_beside_rules_may_name_a_constant_of_the_spec_of_a_header(tmp_p
         assert (report.outcome, outcomes["conformance"]) == ("accepted", "accepted"), str(report)
 
 
+@pytest.mark.second_tier
 def test_sidecar_sets_a_constant(tmp_path):
     assert verified(tmp_path, SLOW, SERVED).outcome == "rejected"
     (tmp_path / "run.trace.toml").write_text('trace = "run.log"\nrules = "rules.dsc"\n[set]\nGRACE = "5s"\n', "utf-8")

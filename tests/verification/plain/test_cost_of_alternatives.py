@@ -33,6 +33,7 @@ def exit_code_of(lines, folder):
     return report.exit_code()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "code", "readings"),
     [

@@ -40,6 +40,7 @@ def test_mapping_and_own_fields(tmp_path, keys, lines, by_mapping, by_fields):
     assert verified(tmp_path, keys, lines, is_mapped=False).exit_code() == by_fields
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", [name for name, row in LOGS.items() if row[2] == 3])
 def test_each_printed_statement_gives_a_verdict(tmp_path, name):
     keys, lines, *_ = LOGS[name]

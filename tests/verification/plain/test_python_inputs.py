@@ -38,6 +38,7 @@ RECORDS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", RECORDS)
 def test_records_are_read_like_their_file(name, tmp_path):
     records, outcome = RECORDS[name]

@@ -65,6 +65,7 @@ def compare(topic, seed, folder):
         assert result.outcome in allowed, f"{container}\n{report}"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("topic", TOPICS)
 @pytest.mark.parametrize("seed", tiered([(0,), default(1)]), ids=["healthy", "faulty"])
 def test_a_healthy_and_a_faulty_run(topic, seed, tmp_path):

@@ -28,6 +28,7 @@ from tests.support.short_traces import records_in, trace_in
 MESSAGE = "a send m; b recv m"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "options",
     [

@@ -354,6 +354,7 @@ def test_compatible_headers_are_merged(written):
     assert header_read.other == {"set": {"N": 2, "M": 1}, "hidden": ["lose", "drop"], "host": {"a": "one", "b": "two"}}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("one", "other", "message"),
     [

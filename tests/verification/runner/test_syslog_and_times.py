@@ -61,6 +61,7 @@ TAGS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("colon", ["", pytest.param(":", marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize(("messages", "outcome"), TAGS.values(), ids=TAGS)
 def test_tag_needs_no_colon(tmp_path, messages, outcome, colon):

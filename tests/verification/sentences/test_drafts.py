@@ -35,6 +35,7 @@ HOLDS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("acquire", "release"), HOLDS.values(), ids=HOLDS)
 @pytest.mark.parametrize(
     ("steps", "outcome"),
@@ -137,6 +138,7 @@ def test_completed_skeleton_gives_a_verdict(tmp_path, lines):
     assert verified(path, completed).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("term", "outcome"), [(3, "rejected"), pytest.param(4, "accepted", marks=pytest.mark.second_tier)]
 )

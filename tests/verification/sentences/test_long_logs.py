@@ -109,6 +109,7 @@ def test_copies_are_read_as_their_lines_would_be(tmp_path, seeds):
     assert sum(share > 0.4 for share in shares) > len(seeds) / 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("tenant", ["{}", "{}7", "é{}"])
 def test_joined_captures_are_copied(tmp_path, tenant):
     names = [f"{first}x{second}" for first in "ghij" for second in "klmnop"]

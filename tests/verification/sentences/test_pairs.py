@@ -20,12 +20,14 @@ ONE_TURN_EACH = ("lock_granted", "lock_redis", "lock_spq")  # Without times, the
 LOOKALIKES = sorted(folder.name for folder in CASES.glob("lookalike_*"))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name",), tiered(default(name) if name in QUICK else (name,) for name in STATED))  # noqa: PT006
 def test_stated_templates_give_both_verdicts(name):
     assert verified(CASES / name / "healthy", STATED[name]).exit_code() == 0
     assert verified(CASES / name / "faulty", STATED[name].removesuffix(" --order total")).exit_code() == 1
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "name",
     slow_except(QUICK, {name: (name,) for name in STATED if "--word" in STATED[name] and name not in NEED_CORRECTIONS}),

@@ -218,6 +218,7 @@ def test_exit_codes(tmp_path, name):
     assert [followed(report).exit_code() for _ in after_command] == after_command
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("lines", "code"), [(READ_WRITE, 0), (BESIDE_A_READER, 1)], ids=["healthy", "faulty"])
 def test_the_draft_has_the_readers(tmp_path, lines, code):
     report = verified(written(tmp_path, lines), "--order total")
@@ -240,6 +241,7 @@ def test_crossing_holds_count_after_many_nested_ones(tmp_path):
     assert verified(written(tmp_path, lines), LOCK).exit_code() == 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("steps", "code"), [("1+1 1-1 2+2 2-2 1+1 1-1", 0), ("1+1 1-1 1+1 2+2 1-1 2-2", 1)])
 def test_the_draft_does_not_take_a_user_for_a_lock(tmp_path, steps, code):
     report = verified(written(tmp_path, holds("{verb} lock for user{value}", steps)), "--order total")

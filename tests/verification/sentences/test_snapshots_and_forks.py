@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 APPLIES = {"{node} applies {index}: {entry}": "apply"}
 DECIDES = {"{node} has {index}: {entry}": "decide"}
@@ -186,7 +187,7 @@ def finding_on(tmp_path):
     return verify
 
 
-@pytest.mark.parametrize(("log", "words", "is_finished", "outcome"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(("log", "words", "is_finished", "outcome"), one_healthy(CASES.values()), ids=CASES)
 def test_verdict(finding_on, log, words, is_finished, outcome):
     assert finding_on(log, words, finished=is_finished).outcome == outcome
 

@@ -197,6 +197,7 @@ def test_exit_code(tmp_path, lines, options, code):
     assert verified(written(tmp_path, lines), options).exit_code() == code
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "name",
     [
@@ -256,6 +257,7 @@ def test_a_critical_section_is_quoted_whole(tmp_path):
     assert all(one.quote.endswith(lines[one.place.line - 1][9:]) for one in finding.core)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "lines",
     [
@@ -268,6 +270,7 @@ def test_the_draft_finds_two_leaders(tmp_path, lines):
     assert followed(verified(written(tmp_path, lines))).exit_code() == 1
 
 
+@pytest.mark.second_tier
 def test_clocks_in_pairs_get_a_draft_for_their_sentences(tmp_path):
     written(tmp_path, [f"A note was sent (LAMPORT={clock})" for clock in (1, 2, 3)], "a.log")
     written(tmp_path, [f"A note was received (LAMPORT={clock})" for clock in (2, 3, 4)], "b.log")
@@ -318,6 +321,7 @@ def test_a_bad_word_is_refused_with_its_position_and_a_remedy(tmp_path, word, co
     assert refusal.value.help
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "wording",
     [
@@ -408,6 +412,7 @@ CLOCK_WORDS = "--word '{node} sent {msg} at {lc}=send' --word '{node} got {msg} 
 TERM_WORDS = "--word '{node} leads term {term}=leader'"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("lines", "words", "code"),
     [

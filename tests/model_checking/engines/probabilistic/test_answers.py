@@ -78,6 +78,7 @@ def test_case_meets_its_expectations(case, engine):
     assert report.ok, str(report)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("old", "new", "code", "expected"), one_healthy(CHANGED, healthy=0, column=2))
 def test_report_text_and_exit_code(old, new, code, expected):
     report = dscheck.check_text(COIN.replace(old, new))

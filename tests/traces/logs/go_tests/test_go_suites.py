@@ -154,6 +154,7 @@ def test_subtests_are_joined_across_blocks(tmp_path, monkeypatch):
     assert {event.place.line for event in report.traces[-1].findings[0].core} == {4, 9}
 
 
+@pytest.mark.second_tier
 def test_each_remedy_for_subtests_settles_the_verdict(tmp_path):
     log = "RUN A, ships 1, RUN A/x, ships 1, RUN B, ships 1"
     remedy = checked(tmp_path, ONCE, log).traces[-1].findings[0].remedy

@@ -90,6 +90,7 @@ HOLDS = {
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("form",), tiered(FORMS_OF_EVENTS.values()), ids=FORMS_OF_EVENTS)  # noqa: PT006
 def test_known_names_of_events_need_no_word(tmp_path, form):
     for name, (steps, code) in HOLDS.items():

@@ -213,6 +213,7 @@ def otlp_attributes(steps):
     return otlp([(at, {}, text) for at, _, text in steps], attributes(steps[0][1]))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("level", "outcome", "extra", "form"),
     one_healthy(

@@ -13,6 +13,7 @@ from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER
 from dscheck.traces.logs.readers.mapped.translation import Translator
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from tests.support.fixtures.system_logs import patroni_leads
+from tests.support.fixtures.tiered_cases import only_first
 from tests.support.generators.fast_reading import outcome
 
 FAILOVERS = Path(__file__).parents[1] / "meaning" / "mapping" / "failovers"
@@ -48,7 +49,7 @@ DOCUMENTS = {
 }
 
 
-@pytest.mark.parametrize("seed", [0, 3])
+@pytest.mark.parametrize("seed", only_first([0, 3]))
 @pytest.mark.parametrize("name", DOCUMENTS)
 def test_document_is_read_as_by_the_general_reader(name, seed):
     form, write = DOCUMENTS[name]

@@ -182,6 +182,7 @@ def test_mark_belongs_to_a_value_if_the_compared_field_has_it(tmp_path, denied, 
 SAME = "rule same: forall a, b in ran: a.job == b.job"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("template", "rule", "log", "expected"),
     [
