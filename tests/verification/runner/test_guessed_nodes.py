@@ -62,7 +62,8 @@ CASES = {
     "rotations": (OWNER, "all.log: @20 serves 1, @30 serves 2, @1 serves 1, @9 serves 2", {}, "accepted"),
     "threads": (OWNER, "all.log: @1 serves 1, @5 serves 2, @4 serves 1, @9 serves 2", {}, "accepted"),
     "worker pool": (OWNER, "a.log: @1 serves 1 pid=7, @2 serves 1 pid=8, @3 serves 1 pid=7", {}, "accepted"),
-    "restart": (ROLES, WORKERS, {}, "accepted"),
+    "restart": (ROLES, "b.log: @0 yields | a.log: @1 wins pid=7, @2 yields pid=7, @3 wins pid=8", {}, "accepted"),
+    "restart or second worker": (ROLES, WORKERS, {}, "unknown"),
     "processes": (ROLES, f"{WORKERS}, @5 ticks pid=7", {}, "unknown"),
     "processes in rotations": (
         ROLES,
