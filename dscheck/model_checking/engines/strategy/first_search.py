@@ -156,7 +156,7 @@ def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
     if not all(unpreserved_properties(request.system, name) for name in ANALYSES):
         return False
     if {"kept", "honest"} <= {variable.role for variable in request.system.variables}:
-        return False  # Finding its dead votes needs a restart, since no analysis runs beside this search.
+        return False  # No analysis runs beside a Byzantine search, so only a restart can remove dead votes.
     wanted = [name for name in auto.chosen if name != "symmetry" or request.engine in {"auto", "native"}]
     for name in sorted(wanted, key=lambda name: name != "symmetry"):  # Its analysis is the shortest.
         context = replace(context_of(request, [name], auto.cache), min_permutations=MIN_PERMUTATIONS)

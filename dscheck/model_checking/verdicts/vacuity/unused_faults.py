@@ -200,7 +200,8 @@ class _Setting:
             case "crash":  # A limit on the processes that are down at once blocks it.
                 return self.process in settings.down
             case "down" if settings.crash[self.process] == 0:
-                # `down` beside a literal `crash up to 0` is a slip. A check or a constant may turn crashes off.
+                # Crashes are off on purpose if a check or a constant turns them off. But `down` is a mistake if the
+                # check sets it, or if it stands beside a literal `crash up to 0`.
                 options = self.checked.faults.options if self.checked.faults else ()
                 is_literal_zero = any(
                     option.name.name == "crash" and option.amount == syntax.Number(0) for option in options

@@ -31,7 +31,7 @@ _FIRST_LINES = 400  # of all files together
 _MIN_FIRST_LINES = 30  # of each file
 _MAX_CONTESTED = 5000  # lines of a file
 _MAX_LENGTH = 1000  # characters of a line
-_NEAR = 12  # lines of a node that are kept on each side of a cited one
+_NEAR = 12  # lines of a node that are kept from a cited one on
 _BEGINS = {Meaning.ACQUIRE: True, Meaning.LEADER: True, Meaning.RELEASE: False, Meaning.FOLLOWER: False}
 _STEPS = {**_BEGINS, Meaning.CRASH: None, Meaning.RECOVER: None}
 _TIME = lazy_pattern(r"(?:\d{2,4}[-/]\d\d[-/]\d{2,4}[T ])?\d?\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?")
@@ -76,7 +76,7 @@ class KeptLine:
 
     @cached_property
     def match(self) -> re.Match[str] | None:
-        """Where its template matches, unless the word is a whole name."""
+        """Where its template matches its text, or None if it matched the value of a field instead."""
         return self.word.template.exact.search(self.text)
 
     @cached_property
@@ -202,7 +202,7 @@ class MatchedLines:
         )
 
     def is_after_first_lines(self, number: int) -> bool:
-        """Return whether a line follows those that are always kept, unless those are all."""
+        """Return whether a line comes after the first lines, which are always kept, and later lines may be kept."""
         has_later_lines = self._may_be_kept[self._first_count :].any()
         return bool(has_later_lines and number > self._numbers[self._first_count - 1])
 
