@@ -186,7 +186,9 @@ class BoundRun:
         """Return the topic that a finding rests on, unless nothing suggests that the records are worth a look."""
         if self._reads_names:
             return self._binding.recognition.topic(finding.check)
-        has_signs = self._run.context.binding is not None or finding.check == CLOCKS
+        has_no_terms = finding.check == LEADERS and not finding.counts.get("terms")
+        may_lack_term = has_no_terms and not self._binding.mapping.is_partial
+        has_signs = self._run.context.binding is not None or finding.check == CLOCKS or may_lack_term
         is_open = finding.outcome is TraceOutcome.REJECTED or (has_signs and finding.outcome in VERDICTS)
         defines_events = self._binding.options.rules is not None or self._binding.options.spec is not None
         if defines_events or not (is_open and finding.check in (LOCKS, LEADERS, CLOCKS)):

@@ -7,13 +7,18 @@ import pytest
 
 import dscheck
 
-ROLES, SENDS = "node role term worker", "node kind lc job"
+ROLES, SENDS, MODES = "node role term worker", "node kind lc job", "node lock hold mode"
 # The keys, of which the mapping lacks the last; the values of each line; the exit codes by mapping and by own fields.
 LOGS = {
     "two workers lead one term": (ROLES, "a follower 1 w1; a leader 2 w2; a leader 2 w1; b follower 2 w1", 3, 3),
     "each worker leads its own term": (ROLES, "a follower 1 w1; a leader 2 w2; a leader 3 w1; b follower 3 w1", 0, 0),
     "leaderships cross": ("node role port", "a leader 1; a leader 2; a follower 1; a follower 2; b leader 1", 3, 3),
     "a key may be the group": ("node role term ring", "a leader 2 x; b leader 2 y; c follower 2 y", 3, 3),
+    "the group is not mapped": ("node role term group", "a leader 2 x; b leader 2 y; c follower 2 y", 3, 0),
+    "the mode is not mapped": (MODES, "a L true read; b L true read; b L false read; a L false read; c L true w", 3, 0),
+    "no mode is shared": (MODES, "a L true write; b L true write; a L false write", 1, 1),
+    "the term is not mapped": ("node role term", "a leader 1; a follower 1; b leader 1; b follower 1", 3, 1),
+    "the term changes nothing": ("node role term", "a leader 1; a follower 2; b leader 2; b follower 2", 0, 0),
     "no key may be the group": ("node role term ring", "a leader 2 x; b leader 2 x", 1, 1),
     "a key suggests a semaphore": ("node lock hold capacity", "a L true 2; b L true 2; a L false 2", 3, 3),
     "a number shows a missing merge": (SENDS, "a send 1 7; a send 5 8; b recv 2 8; b recv 6 7", 3, 3),

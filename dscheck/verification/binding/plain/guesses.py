@@ -365,6 +365,7 @@ _GUESSES = (
     _Row(GuessTopic.EVENT, [APPLY.check], _ACCEPTED, entry_without_action),
     _Row(GuessTopic.EVENT, [FENCED.check], _REJECTED, refused_write),
     _Row(GuessTopic.EVENT, [FENCED.check], _ACCEPTED, single_token_in_records, kind=FindingKind.ONE_NODE),
+    _Row(GuessTopic.NAME, _HOLDERS, VERDICTS, unread_keys.unmapped_key),
     _Row(GuessTopic.TERM, [LEADERS], VERDICTS, unread_keys.unreadable_term),
     _Row(GuessTopic.NAME, [LEADERS], _REJECTED, unread_keys.unnamed_group),
     _Row(GuessTopic.TERM, [LEADERS], _REJECTED, unread_keys.term_in_a_text),
@@ -381,6 +382,7 @@ _OPEN_IN_OWN_FIELDS = (
     unread_keys.several_runs,
     unread_keys.unnamed_lock,
     unread_keys.unnamed_group,
+    unread_keys.unmapped_key,
     unread_keys.unreadable_term,
     unread_keys.term_in_a_text,
 )

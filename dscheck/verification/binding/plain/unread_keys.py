@@ -25,7 +25,7 @@ from dscheck.traces.logs.plain.message_keys import columns_with_members, has_id_
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.survey import Column
 from dscheck.traces.logs.plain.times import comparable_times, counts_ticks, is_whole_time
-from dscheck.traces.logs.plain.topic import LEADERS, Topic, joined
+from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic, joined
 from dscheck.traces.logs.plain.unread_values import (
     GROUPS,
     MEASURES,
@@ -288,6 +288,22 @@ def unreadable_term(topic: Topic, binding: Binding, _: TraceFinding) -> Alternat
             problem = f"`{key.source}` is named like a term, but {shortened(min(values))} cannot be read as one."
             term = Suggestion(f"each value of `{key.source}` is a term", fields={"term": key.source})
             yield checked(problem, term, remedy_of(Suggestion("it is no term", fields={"term": "null"})))
+
+
+def unmapped_key(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
+    """A mapping of all fields may lack the rule for a key that has a usual name, such as `term`."""
+    if binding.mapping.is_partial:
+        return
+    is_rejected = finding.outcome is TraceOutcome.REJECTED
+    usual = {field: topic.sources.get(field) for field in ("term", "group")}
+    if topic.check == LOCKS and is_rejected:
+        usual["mode"] = binding.recognition.survey.candidates("mode")
+    for field, keys in usual.items():
+        if keys and not binding.states(field):
+            problem = f"The mapping has no rule for the key `{keys[0].source}`."
+            read = Suggestion(f"it is the {field}", fields={field: keys[0].source})
+            remedy = remedy_of(Suggestion("it is not", fields={field: "null"}))
+            yield checked(problem, read, f"{remedy_of(read)} {remedy}", must_decide=is_rejected)
 
 
 def term_in_a_text(_: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
