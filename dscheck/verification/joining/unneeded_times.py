@@ -1,15 +1,18 @@
 """Reads a log whose times cannot be parsed, if none of its checks compares them. Terms, indices and clocks do not."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError, UnreadableTime
-from dscheck.traces.events.event import ENTRY, Trace
+from dscheck.traces.events.arrays import Marks, np
+from dscheck.traces.events.event import ENTRY, INDEX, Event, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import packed
-from dscheck.traces.events.stated_meanings import BY_ACTION, FENCED
+from dscheck.traces.events.packed_events import PackedEvents, packed
+from dscheck.traces.events.stated_meanings import BY_ACTION, FENCED, stated_key
+from dscheck.traces.events.stated_values import integer_in
 from dscheck.traces.logs.meaning.mapping.mapping_parser import without_times
 from dscheck.traces.logs.readers import read_traces
 from dscheck.traces.logs.syntax.read_options import ReadOptions
@@ -44,5 +47,27 @@ def _is_checked_without_times(trace: Trace, options: VerifyOptions) -> bool:
         is_timed = row.kind in OPERATION_KINDS or (row.kind == "recv" and options.skew is not None)
         if is_timed or row.holds is not None or row.action == FENCED.action:
             return False
+    if _may_be_newest_first(events):
+        return False
     has_entries = events.with_other_fields([ENTRY]).any() or not BY_ACTION.keys().isdisjoint(events.distinct("action"))
     return bool(has_entries) or any(events.marks(field).any() for field in ("term", "lamport", "vector", "msg"))
+
+
+def _may_be_newest_first(events: PackedEvents) -> bool:
+    """Return whether a counter ends below its first value. Only the times can tell whether the log is reversed."""
+    counters: list[tuple[Marks, Callable[[Event], int | None]]] = [
+        (events.marks("term"), lambda event: event.term),
+        (events.marks("lamport"), lambda event: event.lamport),
+        (events.marks("vector"), lambda event: sum((event.vector or {}).values())),
+        *((events.with_other_fields([key]), partial(_index_under, key)) for key in (INDEX, stated_key(INDEX))),
+    ]
+    for marks, count in counters:
+        if marks.any():
+            first, last = map(count, events.events_at(np.flatnonzero(marks)[[0, -1]].tolist()))
+            if first is not None and last is not None and last < first:
+                return True
+    return False
+
+
+def _index_under(key: str, event: Event) -> int | None:
+    return integer_in(event.other[key])

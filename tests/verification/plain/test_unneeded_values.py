@@ -22,6 +22,7 @@ TABLES = {
     "too large an offset": ("offset_ms", "a,did,6; b,did,-1", OFFSET, "rejected"),
     "an ambiguous date": ("index,entry,time", f"a,did,1,x,{DATE}; b,did,1,x,{DATE}", APPLY, "accepted"),
     "an ambiguous date and a fork": ("index,entry,time", f"a,did,1,x,{DATE}; b,did,1,y,{DATE}", APPLY, "rejected"),
+    "ambiguous dates, newest first": ("index,entry,time", f"a,did,2,y,{DATE}; a,did,1,x,{DATE}", APPLY, "unknown"),
     "an ambiguous date of a hold": ("time", f"a,enter_cs,{DATE}; a,exit_cs,{DATE}; b,enter_cs,{DATE}", {}, "unknown"),
 }
 
@@ -78,6 +79,9 @@ def stated_times(folder, route, events):
 STATED_TIMES = {
     "two terms": ([{"node": "a", "role": "leader", "term": 1}, {"node": "b", "role": "leader", "term": 2}], 0),
     "one term": ([{"node": "a", "role": "leader", "term": 1}, {"node": "b", "role": "leader", "term": 1}], 1),
+    "newest term first": ([{"node": "a", "role": "leader", "term": term} for term in (2, 1)], 2),
+    "newest clock first": ([{"node": "a", "kind": "internal", "lc": clock} for clock in (2, 1)], 2),
+    "a clock that goes back": ([{"node": "a", "kind": "internal", "lc": clock} for clock in (1, 3, 2)], 1),
     "no term": ([{"node": "a", "role": "leader", "lc": 1}, {"node": "b", "role": "leader", "lc": 1}], 2),
     "holds": ([{"node": "a", "hold": True, "lc": 1}, {"node": "a", "hold": False, "lc": 2}], 2),
     "fenced writes": ([{"node": "a", "action": "@fenced", "token": token} for token in (1, 2)], 2),
