@@ -287,6 +287,8 @@ DECLARED = {
     "a skipped clock that advances": (HEARD, f"{PING_PONG}; P2 heard it, clock 10", 0),
     "two receivers": (PEERS, SENDS("2 and 3"), 0),
     "one receiver": (PEERS, SENDS("2"), 1),
+    "an amount after the receiver": (PEERS, SENDS("2, 3 bytes"), 1),
+    "a phrase after two receivers": (PEERS, SENDS("2, 3 this time"), 0),
     "a clock after the receiver": (
         ADJOINING,
         "P1 sent to 2 3; P1 sent to 3 7; P3 got it, clock 4; P2 got it, clock 4",

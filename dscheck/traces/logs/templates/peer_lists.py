@@ -12,13 +12,15 @@ _DIGITS = lazy_pattern(r"\d+")
 _NEXT_PEER = lazy_pattern(
     r"(?:\s*[,&+/]\s*(?:and\s+)?|\s+and\s+|(?P<space>\s+))(?P<first>[\w.:-]*\w)(?: (?P<second>\w+))?"
 )
+# A number that counts something, as in `to 2, 3 bytes` or `to 2, 1 entry`
+_AMOUNT = lazy_pattern(r"[\s,]+\d+ (?:[kKMG]?i?B|ms|byte|entry|[a-z]{2,}[^\Wisu]s)\b(?![=:])")
 
 
 def listed_peers(peer: str, following: str) -> str:
     """Return the start of the text after a receiver in which further ones may be, without a value such as a clock."""
     is_numbered = _DIGITS.search(peer) is not None
     end = 0
-    while found := _NEXT_PEER.match(following, end):
+    while (found := _NEXT_PEER.match(following, end)) and not _AMOUNT.match(following, end):
         group = "second" if found["second"] and _is_label(found) else "first"
         has_digits = _DIGITS.search(found[group]) is not None
         if has_digits and found["space"] and not is_numbered:  # `to alice at 17`
