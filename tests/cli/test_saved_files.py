@@ -118,6 +118,8 @@ def test_a_line_appended_in_utf_16_prevents_a_pass(result_of, name):
         ("Prüfsumme", "Prüfsumme", "cp1252", "utf-8", 2),
         ("ошибка", "ошибка", "utf-8", "cp1251", 2),
         ("校验失败", "校验失败", "utf-16", "gbk", 2),
+        ("błąd", "błąd", "utf-8", "cp852", 2),
+        ("à", "b'\\xe0\\x85'", "utf-8", "utf-8", 0),
         ("Prüfsumme", "Prüfsumme", "cp1252", "cp1252", 1),
         ("Prüfsumme", "Größe", "utf-8", "cp1252", 0),  # Only a comment has the logged word.
     ],
@@ -130,3 +132,26 @@ def test_a_word_in_another_encoding_is_refused(tmp_path, monkeypatch, word, logg
     Path("rules.dsc").write_bytes(f"# Größe\n{rules}".encode(of_rules))
     Path("app.log").write_bytes(f"done 1\n{logged} !\ndone 2\n".encode(of_log))
     assert run(["verify", "app.log", "--rules", "rules.dsc"]) == code
+
+
+@pytest.mark.parametrize(("line", "code"), [("ERROR\r\n".encode("utf-16-le"), 3), (b"fine\r\n", 0)])
+def test_a_short_line_appended_in_utf_16_prevents_a_pass(result_of, line, code):
+    assert result_of("words.log", FILES["words.log"][0].encode() + line)[0] == code
+
+
+@pytest.mark.parametrize(("encoding", "code"), [("cp1252", 2), ("utf-8", 1)])
+def test_a_number_sign_in_an_option_begins_no_comment(tmp_path, encoding, code):
+    lines = "Knoten #1 übernimmt 1\n".encode() + "Knoten #2 übernimmt 1\n".encode(encoding)
+    (path := tmp_path / "app.log").write_bytes(lines)
+    assert run(["verify", str(path), "--word", "Knoten #{node} übernimmt {term}=leader"]) == code
+
+
+@pytest.mark.parametrize(
+    ("lock", "encoding", "code"), [("Büro", "cp1252", 3), ("Büro", "utf-8", 1), ("Tür", "cp1252", 0)]
+)
+def test_a_lock_in_two_encodings_prevents_a_pass(tmp_path, lock, encoding, code):
+    hold = "10:00:0{0} {2} takes {3}\n10:00:0{1} {2} frees {3}\n".format
+    (tmp_path / "a.log").write_text(hold(0, 4, "a", "Büro") + hold(5, 6, "a", "Lager"), "utf-8")
+    (tmp_path / "b.log").write_text(hold(1, 2, "b", lock) + hold(7, 8, "b", "Lager"), encoding)
+    words = ("--word", "{node} takes {lock}=acquire", "--word", "{node} frees {lock}=release")
+    assert run(["verify", str(tmp_path), *words]) == code

@@ -1,27 +1,35 @@
-"""Refuses a log that has a word of the user's statements in another encoding.
+"""Notices a word that is written in two encodings, and so is read as two words.
 
     rules.dsc, in UTF-8           optional event bad = "Prüfsumme falsch"
     app.log, in Windows-1252      Pr\\xfcfsumme falsch
 
 No line would match, so a rule that forbids that event would pass. The log is searched only if a statement has a
-character that is not ASCII.
+character that is not ASCII. Likewise, two nodes on different systems would seem to hold different locks.
 """
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 
-from dscheck.base.decoding import ESCAPED_BYTE, decoded
+from dscheck.base.decoding import ESCAPED_BYTE, decoded, is_decoded_exactly
 from dscheck.base.lazy_pattern import lazy_pattern
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.packed_events import packed
 from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.options import VerifyOptions
-from dscheck.verification.inputs.stated_texts import text_of_file, texts_of_options
+from dscheck.verification.inputs.stated_texts import text_of_file, texts_of_rules_and_mapping, texts_of_settings
 
-# Those in which Windows saves text, and in which its console programs write.
-_CODE_PAGES = [f"cp{number}" for number in (*range(1250, 1259), 874, 932, 936, 949, 950, 437, 850, 866)]
+_CODE_PAGES = [
+    *(f"cp{number}" for number in (*range(1250, 1259), 874, 932, 936, 949, 950)),  # Windows
+    *(f"cp{number}" for number in (437, 850, 852, 866)),  # its console programs
+    *("iso8859_2", "koi8_r", "euc_jp"),  # older Unix locales
+]
 _STRING_OR_COMMENT = lazy_pattern(r'("(?:[^"\\\n]|\\.)*")|(?:^|\s)#.*')
+_ICONV = "iconv -f cp1252 -t utf-8"
+_ESCAPE = lazy_pattern(ESCAPED_BYTE)
 _WORD = lazy_pattern(rf"(?:{ESCAPED_BYTE}|[A-Za-z]|[^\0-\x7f])+")
 
 
@@ -31,28 +39,49 @@ def require_one_encoding(files: Sequence[str], options: VerifyOptions, specs: It
     Args:
         specs: the paths of the specs that were used.
     """
-    texts = (*texts_of_options(options), *map(text_of_file, specs))
-    words = {word for text in texts for word in _WORD.findall(_STRING_OR_COMMENT.sub(r"\1", text))}
+    of_files = (*texts_of_rules_and_mapping(options), *map(text_of_file, specs))
+    texts = (*(_STRING_OR_COMMENT.sub(r"\1", text) for text in of_files), *texts_of_settings(options))
+    words = {word for text in texts for word in _WORD.findall(text)}
     stated = {other: word for word in sorted(words) for other in _in_other_encodings(word) if other not in words}
-    if not stated:
-        return
-    pattern = re.compile("|".join(map(re.escape, stated)))
     for file in files:
-        for block in open_source(file).line_blocks(limit_length=False):
-            text = block.data.decode()
-            if found := pattern.search(text):
-                place = Place(file, block.first_line + text.count("\n", 0, found.start()))
-                problem = (
-                    f"`{found[0]}` is the stated word `{stated[found[0]]}` in another encoding, so it cannot match"
-                )
-                remedy = "save the log and what is stated about it as UTF-8, as with: iconv -f cp1252 -t utf-8"
-                raise TraceError(place, problem, remedy)
+        found = _first_of(stated, file)
+        if found and is_decoded_exactly(open_source(file).content()):  # Its program has printed any escapes itself.
+            found = _first_of([other for other in stated if not _ESCAPE.search(other)], file)
+        if found:
+            place, other = found
+            problem = f"`{other}` is the stated word `{stated[other]}` in another encoding, so it cannot match"
+            raise TraceError(place, problem, f"save the log and what is stated about it as UTF-8, as with: {_ICONV}")
+
+
+def with_encoding_doubts(trace: Trace) -> Trace:
+    """Prevent the acceptance of a run that has the name of a node or of a lock in two encodings."""
+    events = packed(trace.events)
+    for field in ("node", "lock"):
+        names = {name for name in events.distinct(field) if name}
+        for escaped in sorted(filter(_ESCAPE.search, names)):
+            for name in sorted(names.intersection(_in_other_encodings(escaped))):
+                problem = f"The {field} `{escaped}` may be `{name}` in another encoding."
+                doubt = Doubt(Cause.AMBIGUOUS, problem, f"Save each log as UTF-8, as with: {_ICONV}")
+                return replace(trace, unparsed=(*trace.unparsed, doubt))
+    return trace
+
+
+def _first_of(texts: Collection[str], file: str) -> tuple[Place, str] | None:
+    """Return the first line of a file that has one of some texts, and that text."""
+    if not texts:
+        return None
+    pattern = re.compile("|".join(map(re.escape, texts)))
+    for block in open_source(file).line_blocks(limit_length=False):
+        lines = block.data.decode()
+        if found := pattern.search(lines):
+            return Place(file, block.first_line + lines.count("\n", 0, found.start())), found[0]
+    return None
 
 
 def _in_other_encodings(word: str) -> Iterator[str]:
     """Yield how a word is read from a code page or, if it was read from one, what it may be in UTF-8."""
     data = word.encode("utf-8", "surrogateescape")
-    if re.search(ESCAPED_BYTE, word):
+    if _ESCAPE.search(word):
         data = re.sub(ESCAPED_BYTE.encode(), lambda escape: bytes.fromhex(escape[0][2:].decode()), data)
         for code_page in _CODE_PAGES:
             with suppress(UnicodeError):

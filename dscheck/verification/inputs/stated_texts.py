@@ -17,10 +17,13 @@ def text_of_file(path: str | None) -> str:
     return ""
 
 
-def texts_of_options(options: VerifyOptions) -> Iterator[str]:
-    """Yield the text of the rule file and of the mapping, and each option that mentions what is logged."""
-    yield text_of_file(options.rules)
+def texts_of_rules_and_mapping(options: VerifyOptions) -> tuple[str, str]:
+    """Return the text of the rule file and of the mapping."""
+    return text_of_file(options.rules), options.reading.mapping or ""
+
+
+def texts_of_settings(options: VerifyOptions) -> Iterator[str]:
+    """Yield each option that mentions what is logged."""
     for setting in (options.words, options.fields, options.constants, options.processes):
         yield from (f"{name}={value}" for name, value in setting.items())
-    reading = options.reading
-    yield from filter(None, (reading.mapping, reading.pattern, reading.delimiter))
+    yield from filter(None, (options.reading.pattern, options.reading.delimiter))

@@ -21,6 +21,7 @@ from dscheck.traces.logs.syntax.files.sources import is_on_disk
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
+from dscheck.verification.inputs.mixed_encodings import with_encoding_doubts
 from dscheck.verification.inputs.supervision import Supervisor
 from dscheck.verification.joining.outlines import Log, SeparateRun, outline_of
 from dscheck.verification.joining.preparation import with_promoted_variables
@@ -111,14 +112,14 @@ class Inputs:
             return read_without_times(file, reading, self._options, error)
 
     def with_file_doubts(self, trace: Trace, *, is_trial: bool = False) -> Trace:
-        """Allow for the files of a run that are repeated or cannot be read.
+        """Allow for the files of a run that are repeated, differ in their encoding or cannot be read.
 
         Args:
             is_trial: the run joins logs that were taken for separate runs, which may well repeat a file.
         """
         if is_trial:
             return with_repeat_doubts(trace) if self.reading.run.presumes_one_run else trace
-        trace = with_repeat_doubts(trace)
+        trace = with_encoding_doubts(with_repeat_doubts(trace))
         errors = self._supervisor.errors
         if not (trace.files and errors):
             return trace

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable
 
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.wording.secrets import Secret
-from dscheck.verification.inputs.stated_texts import text_of_file, texts_of_options
+from dscheck.verification.inputs.stated_texts import text_of_file, texts_of_rules_and_mapping, texts_of_settings
 
 _IDENTIFIER = r"[^\W\d]\w*"
 _LITERALS = ("true", "false", "none")
@@ -30,7 +30,8 @@ class Statements:
         checks: Collection[str],
     ) -> None:
         of_specs = "\n".join(map(text_of_file, (options.spec, *specs)))
-        self._text = _without_spaces("\0".join((of_specs, *texts_of_options(options), *files)))
+        texts = (of_specs, *texts_of_rules_and_mapping(options), *texts_of_settings(options), *files)
+        self._text = _without_spaces("\0".join(texts))
         self._of_specs = set(re.findall(_IDENTIFIER, of_specs))
         self._nodes = nodes
         self._checks = checks

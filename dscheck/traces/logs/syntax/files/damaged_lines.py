@@ -21,7 +21,7 @@ _LOST_LINE_END = {
 }
 # A last line without an end: all pairs, four in a row, or half a character.
 _NARROW_ENDING = lazy_pattern(rf"^{_PAIR}{{2,}}$|{_PAIR}{{4}}|\\x[0-9a-f]{{2}}$")
-_WIDE_TEXT = lazy_pattern(r"(?:[ -~]\0){6}")  # UTF-16, read as UTF-8
+_WIDE_TEXT = lazy_pattern(r"(?:[ -~]\0){6}|\r\0\n")  # UTF-16, read as UTF-8
 _MIXED = "is not UTF-16 like the start of the file; text in another encoding, such as UTF-8, may have been appended"
 
 
