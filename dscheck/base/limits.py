@@ -5,7 +5,6 @@ a watchdog thread interrupts it in the same way as Ctrl-C. Optional work, whose 
 spends a `WorkBudget`. Sizes are in bytes and times in seconds.
 """
 
-import _thread
 import signal
 import sys
 import threading
@@ -20,6 +19,7 @@ from types import FrameType
 
 from dscheck.base.context_variables import assigned
 from dscheck.base.options import Limits
+from dscheck.base.threads import is_starting_another, start_thread, start_unless_brief
 from dscheck.host.memory import address_space_limit, available_bytes, resident_bytes
 
 _MAX_POLL_SECONDS = 0.2
@@ -160,31 +160,6 @@ class Deadline:
 NO_DEADLINE = Deadline(None)
 
 
-_starting: dict[object, tuple[int, float]] = {}  # For each thread that has yet to run, its creator and the time.
-
-
-def start_thread(run: Callable[[], object]) -> None:
-    """Start a daemon thread without waiting for it, as `Thread.start` does for milliseconds under load.
-
-    Before Python 3.12, a new thread has the ID of its creator until it runs, and would receive the exception by which
-    `guarded` interrupts the creator. That interrupt therefore waits.
-    """
-
-    def announce_and_run() -> None:
-        del _starting[token]
-        run()
-
-    token = object()
-    _starting[token] = threading.get_ident(), time.monotonic()
-    _thread.start_new_thread(announce_and_run, ())
-
-
-def _is_starting_another(thread: int) -> bool:
-    """Return whether a thread has created one that has yet to run. After Ctrl-C or a fork, it may never run."""
-    recently = time.monotonic() - _RETRY_SECONDS
-    return any(creator == thread and created > recently for creator, created in _starting.copy().values())
-
-
 _cutoff_test: ContextVar[Callable[[], bool]] = ContextVar("cutoff test", default=lambda: False)
 
 
@@ -220,7 +195,10 @@ def guarded(limits: Limits, clock: Callable[[], float] = time.monotonic, *, has_
             over.wait(_RETRY_SECONDS if is_sent else _MIN_POLL_SECONDS)
 
     try:
-        start_thread(watch)
+        if limits.timeout is None and limits.max_memory is None:  # Only a long block can reach the default limit.
+            start_unless_brief(watch, over)
+        else:
+            start_thread(watch)
         yield
     finally:
         active = False  # First, because a pending interrupt can skip the next lines.
@@ -266,7 +244,7 @@ def _interrupt(thread: int, reason: _Reason) -> bool:
     import ctypes  # Rarely needed, and slow to import.
 
     send = ctypes.pythonapi.PyThreadState_SetAsyncExc
-    if is_in_fragile_call(sys._current_frames().get(thread)) or _is_starting_another(thread):
+    if is_in_fragile_call(sys._current_frames().get(thread)) or is_starting_another(thread):
         return False
     send(ctypes.c_ulong(thread), ctypes.py_object(reason))
     return True

@@ -10,7 +10,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, TypeVar
 
-from dscheck.base.limits import Deadline, start_thread
+from dscheck.base.limits import Deadline
+from dscheck.base.threads import start_thread
 
 _POLL_SECONDS = 0.02
 _NO_TIMEOUT = 2**32 - 1

@@ -1,5 +1,7 @@
 """Limits and Ctrl-C take effect before the search starts and inside a single state."""
 
+import itertools
+import os
 import signal
 import sys
 import threading
@@ -8,7 +10,7 @@ import time
 import pytest
 import z3
 
-from dscheck.base import limits, smt
+from dscheck.base import limits, smt, threads
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.model_checking import pipeline
 from dscheck.model_checking.pipeline import spec_file
@@ -189,16 +191,43 @@ def test_limit_waits_until_the_solver_has_counted_a_reference(counting, monkeypa
     assert counted
 
 
+def is_stopped_by_the_default_limit():
+    try:
+        with limits.guarded(Limits()):
+            for _ in range(3000):
+                time.sleep(0.01)
+    except limits.OutOfMemory:
+        return True
+    return False
+
+
+@pytest.mark.parametrize("is_forked", [False, pytest.param(True, marks=pytest.mark.second_tier)])
+def test_the_default_memory_limit_holds_after_brief_blocks(monkeypatch, is_forked):
+    sizes = itertools.count(step=1 << 30)
+    monkeypatch.setattr(limits, "resident_bytes", lambda: next(sizes))
+    monkeypatch.setattr(limits, "default_memory_limit", lambda: 0)
+    monkeypatch.setattr(limits, "_MAX_POLL_SECONDS", 0.01)
+    for _ in range(100):
+        with limits.guarded(Limits()):
+            time.sleep(0)
+    if not is_forked:
+        assert is_stopped_by_the_default_limit()
+    elif child := os.fork():
+        assert os.waitpid(child, 0)[1] == 0
+    else:
+        os._exit(not is_stopped_by_the_default_limit())
+
+
 def test_a_limit_waits_while_its_thread_starts_another(monkeypatch):
     """The new thread still has the ID of its creator, so it would receive the exception."""
     unstarted = []
-    monkeypatch.setattr(limits._thread, "start_new_thread", lambda run, _: unstarted.append(run))
-    monkeypatch.setattr(limits, "_RETRY_SECONDS", 1e6)
-    monkeypatch.setattr(limits, "_starting", {})
-    limits.start_thread(lambda: None)
+    monkeypatch.setattr(threads._thread, "start_new_thread", lambda run, _: unstarted.append(run))
+    monkeypatch.setattr(threads, "_MAX_START_SECONDS", 1e6)
+    monkeypatch.setattr(threads, "_starting", {})
+    threads.start_thread(lambda: None)
     assert not limits._interrupt(threading.get_ident(), limits.OutOfTime)
     unstarted[0]()
-    assert not limits._is_starting_another(threading.get_ident())
+    assert not threads.is_starting_another(threading.get_ident())
 
 
 @pytest.mark.second_tier

@@ -8,7 +8,8 @@ from contextlib import suppress
 from functools import cache
 from itertools import islice
 
-from dscheck.base.limits import memory_limit, start_thread
+from dscheck.base.limits import memory_limit
+from dscheck.base.threads import start_thread
 from dscheck.model_checking.engines.effort import report_effort
 from dscheck.model_checking.engines.errors import InterpreterLimit
 from dscheck.model_checking.engines.local_steps import Batch, Input, Local, LocalStep, LocalStepper, Outcome

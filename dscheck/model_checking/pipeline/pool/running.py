@@ -15,9 +15,10 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, Self
 
 from dscheck.base.interruption import is_interrupted
-from dscheck.base.limits import memory_limit, start_thread
+from dscheck.base.limits import memory_limit
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress, quiet
+from dscheck.base.threads import start_thread
 from dscheck.host.cores import usable_cores
 from dscheck.model_checking.pipeline.pool.tasks import (
     KEPT_REPORTS,
