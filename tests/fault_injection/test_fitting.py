@@ -21,6 +21,7 @@ from tests.support.fixtures.run_files import (
     write_run_file,
 )
 from tests.support.fixtures.simulated_clusters import Simulation
+from tests.support.fixtures.tiered_cases import default, tiered
 
 pytestmark = needs_linux
 
@@ -161,7 +162,7 @@ PRIMARY = {"1": "ready; works; every 0.1 update acknowledged", "2": "ready", "3"
 AFTER_ACKNOWLEDGEMENT = {"after": ["update acknowledged"], "gap": "0.5s"}
 
 
-@pytest.mark.parametrize(("seed", "victim"), [(3, "1"), (6, "2"), (9, "3"), (15, "2"), (18, "3")])
+@pytest.mark.parametrize(("seed", "victim"), tiered([(3, "1"), default(6, "2"), (9, "3"), (15, "2"), (18, "3")]))
 def test_long_faults_rotate_although_one_node_prints_all_triggers(tmp_path, monkeypatch, seed, victim):
     nodes = PRIMARY | {"1": "ready; every 0.1 works"}
     assert victims_of(tmp_path, monkeypatch, seed, nodes, OPEN | {"after": ["works"], "gap": "0.5s"}) == [victim]

@@ -9,6 +9,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.logs.meaning import thresholds
+from tests.support.fixtures.tiered_cases import one_healthy
 
 LOCK = {"node {node} ... takes it": "acquire", "node {node} ... frees it": "release"}
 LOOSE = {text.removeprefix("node "): name for text, name in LOCK.items()}
@@ -115,7 +116,9 @@ def verified(lines, **options):
     return dscheck.verify("app.log", rules="own.dsc", **options)
 
 
-@pytest.mark.parametrize(("lines", "words", "code", "stated"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(
+    ("lines", "words", "code", "stated"), one_healthy(CASES.values(), healthy=0, column=2), ids=CASES
+)
 def test_declarations_get_the_verdict_of_words(lines, words, code, stated):
     write_log(lines)
     own = declarations(words)
@@ -315,7 +318,7 @@ DECLARED = {
 }
 
 
-@pytest.mark.parametrize(("own", "lines", "code"), DECLARED.values(), ids=DECLARED)
+@pytest.mark.parametrize(("own", "lines", "code"), one_healthy(DECLARED.values(), healthy=0), ids=DECLARED)
 def test_exit_code_of_declarations(own, lines, code):
     write_log(lines.removesuffix("; "))
     assert verified(own, order="total").exit_code() == code

@@ -6,6 +6,7 @@ import shlex
 import pytest
 
 import dscheck
+from tests.support.fixtures.tiered_cases import one_healthy
 
 ROLES, SENDS, MODES = "node role term worker", "node kind lc job", "node lock hold mode"
 # The keys, of which the mapping lacks the last; the values of each line; the exit codes by mapping and by own fields.
@@ -39,7 +40,9 @@ def verified(folder, keys, lines, *, is_mapped, **options):
     return dscheck.verify(path, **options)
 
 
-@pytest.mark.parametrize(("keys", "lines", "by_mapping", "by_fields"), LOGS.values(), ids=LOGS)
+@pytest.mark.parametrize(
+    ("keys", "lines", "by_mapping", "by_fields"), one_healthy(LOGS.values(), healthy=0, column=2), ids=LOGS
+)
 def test_mapping_and_own_fields(tmp_path, keys, lines, by_mapping, by_fields):
     assert verified(tmp_path, keys, lines, is_mapped=True).exit_code() == by_mapping
     assert verified(tmp_path, keys, lines, is_mapped=False).exit_code() == by_fields

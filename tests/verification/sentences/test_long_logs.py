@@ -144,7 +144,9 @@ def test_vector_that_is_cut_off_does_not_go_back(tmp_path, last, exit_code):
 
 
 @pytest.mark.parametrize("route", ["words", "declarations"])
-@pytest.mark.parametrize(("verb", "code"), [("Acquired", 3), ("requested", 0)])
+@pytest.mark.parametrize(
+    ("verb", "code"), [("Acquired", 3), pytest.param("requested", 0, marks=pytest.mark.second_tier)]
+)
 def test_late_line_that_differs_from_a_template_in_a_hexadecimal_letter_is_seen(tmp_path, route, verb, code):
     turns = [f"P{node} {step} the lock" for node in (1, 2) for step in ("acquired", "released")]
     lines = [*turns * 300, turns[0], f"P2 {verb} the lock", turns[1]]
