@@ -1,18 +1,13 @@
-"""Gives a context variable a value for the duration of a block, which Python itself offers only from 3.14 on."""
+"""Gives a context variable a value for the duration of a block, which may collect results in that value."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any, TypeVar
-
-_Value = TypeVar("_Value")
+from typing import Any
 
 
 @contextmanager
-def assigned(variable: ContextVar[Any], value: _Value) -> Iterator[_Value]:
-    """Set a variable, yield its value, and restore the previous one afterwards."""
-    token = variable.set(value)
-    try:
+def assigned[Value](variable: ContextVar[Any], value: Value) -> Iterator[Value]:
+    """Like `with variable.set(value)`, but yield the value instead of a token."""
+    with variable.set(value):
         yield value
-    finally:
-        variable.reset(token)

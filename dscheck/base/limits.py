@@ -19,7 +19,7 @@ from types import FrameType
 
 from dscheck.base.context_variables import assigned
 from dscheck.base.options import Limits
-from dscheck.base.threads import is_starting_another, start_thread, start_unless_brief
+from dscheck.base.threads import start_thread, start_unless_brief
 from dscheck.host.memory import address_space_limit, available_bytes, resident_bytes
 
 _MAX_POLL_SECONDS = 0.2
@@ -244,7 +244,7 @@ def _interrupt(thread: int, reason: _Reason) -> bool:
     import ctypes  # Rarely needed, and slow to import.
 
     send = ctypes.pythonapi.PyThreadState_SetAsyncExc
-    if is_in_fragile_call(sys._current_frames().get(thread)) or is_starting_another(thread):
+    if is_in_fragile_call(sys._current_frames().get(thread)):
         return False
     send(ctypes.c_ulong(thread), ctypes.py_object(reason))
     return True

@@ -66,7 +66,7 @@ class Limits:
             if value is not None and not (isinstance(value, int | float) and value >= 0):
                 raise ValueError(f"{name} is a number from 0, or None; not {value!r}")
 
-    def after(self, seconds: float) -> "Limits":
+    def after(self, seconds: float) -> Limits:
         """Return these limits with the timeout reduced by `seconds`."""
         return self if self.timeout is None else replace(self, timeout=max(0.0, self.timeout - seconds))
 
@@ -211,7 +211,7 @@ class CheckOptions:
         if (self.native.needed or self.native.disk) and self.engine not in {"auto", "native"}:
             raise ValueError(f"stores, clusters and checkpoints are those of the native engine, not of `{self.engine}`")
 
-    def for_file(self, path: str) -> "CheckOptions":
+    def for_file(self, path: str) -> CheckOptions:
         """Return the options whose `checks` select what is to run in one spec."""
         return replace(self, checks=(*self.checks, *self.file_checks[path])) if path in self.file_checks else self
 

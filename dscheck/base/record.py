@@ -10,6 +10,7 @@ for all classes of the same shape; each class gets a copy with its own field nam
 """
 
 import dataclasses
+from annotationlib import Format, get_annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import KW_ONLY, MISSING, Field, FrozenInstanceError, field, fields
 from functools import cache, cached_property, partial
@@ -60,7 +61,7 @@ def _build_class(declared: type[_Class], **methods: object) -> type[_Class]:
 def _declared_fields(declared: type, namespace: dict[str, Any]) -> Iterator[Any]:
     """Yield a `dataclasses.Field` for each annotation, and remove its default from the class namespace."""
     keyword_only = False
-    for name, kind in declared.__annotations__.items():
+    for name, kind in get_annotations(declared, format=Format.FORWARDREF).items():
         if kind is KW_ONLY:
             keyword_only = True
             continue

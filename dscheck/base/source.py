@@ -26,13 +26,13 @@ class Span:
 
     start: int
     end: int
-    calls: tuple["Span", ...] = field(default=(), compare=False, repr=False)
+    calls: tuple[Span, ...] = field(default=(), compare=False, repr=False)
     wording: str = field(default="", compare=False, repr=False)
 
-    def __lt__(self, other: "Span") -> bool:
+    def __lt__(self, other: Span) -> bool:
         return (self.start, self.end) < (other.start, other.end)
 
-    def to(self, other: "Span") -> "Span":
+    def to(self, other: Span) -> Span:
         """The smallest span that covers this one and `other`."""
         return Span(min(self.start, other.start), max(self.end, other.end))
 
@@ -51,10 +51,10 @@ class SourceFile:
 
     path: str
     text: str = field(repr=False)
-    referenced: tuple["SourceFile", ...] = field(default=(), repr=False)
+    referenced: tuple[SourceFile, ...] = field(default=(), repr=False)
     is_example: bool = field(default=False, repr=False)
 
-    def with_references(self) -> "SourceFile":
+    def with_references(self) -> SourceFile:
         """Return this file with a snapshot of the files that it names, unless it has one.
 
         Paths are relative to this file; a bare file name that does not exist there names a shipped example.
@@ -82,7 +82,7 @@ class SourceFile:
         return Path(self.path).parent
 
     @staticmethod
-    def read(path: Path) -> "SourceFile":
+    def read(path: Path) -> SourceFile:
         """Read a file, with the specs that it names.
 
         Raises:
@@ -91,7 +91,7 @@ class SourceFile:
         return SourceFile.of_bytes(str(path), path.read_bytes()).with_references()
 
     @staticmethod
-    def of_bytes(path: str, data: bytes) -> "SourceFile":
+    def of_bytes(path: str, data: bytes) -> SourceFile:
         """Decode `data`, dropping a byte-order mark and normalising line ends."""
         return SourceFile(path, decoded(data))
 

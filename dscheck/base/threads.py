@@ -3,36 +3,16 @@
 import _thread
 import os
 import threading
-import time
 from collections import deque
 from collections.abc import Callable
 from functools import cache
 
-_MAX_START_SECONDS = 1.0
 _BRIEF_SECONDS = 0.02
-_starting: dict[object, tuple[int, float]] = {}  # For each thread that has yet to run, its creator and the time.
 
 
 def start_thread(run: Callable[[], object]) -> None:
-    """Start a daemon thread without waiting for it, as `Thread.start` does for milliseconds under load.
-
-    Before Python 3.12, a new thread has the ID of its creator until it runs, and would receive the exception by which
-    `guarded` interrupts the creator. That interrupt therefore waits.
-    """
-
-    def announce_and_run() -> None:
-        del _starting[token]
-        run()
-
-    token = object()
-    _starting[token] = threading.get_ident(), time.monotonic()
-    _thread.start_new_thread(announce_and_run, ())
-
-
-def is_starting_another(thread: int) -> bool:
-    """Return whether a thread has created one that has yet to run. After Ctrl-C or a fork, it may never run."""
-    recently = time.monotonic() - _MAX_START_SECONDS
-    return any(creator == thread and created > recently for creator, created in _starting.copy().values())
+    """Start a daemon thread without waiting for it, as `Thread.start` does for milliseconds under load."""
+    _thread.start_new_thread(run, ())
 
 
 def start_unless_brief(run: Callable[[], object], over: threading.Event) -> None:

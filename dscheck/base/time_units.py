@@ -19,7 +19,7 @@ EXPONENT = lazy_pattern(r"[eE][-+]?[0-9]{1,2}(?![0-9])")
 _MAX_DECIMALS = 6
 
 
-def time_text(time: "Fraction | int", unit: str = "") -> str:
+def time_text(time: Fraction | int, unit: str = "") -> str:
     """Format a time exactly: `120`, `11881.2`, or `1188000/101` if it has no short decimal form.
 
     A number of `unit`s is written in the largest unit up to seconds that it reaches: `20ms`, `11.8812s`.

@@ -235,7 +235,7 @@ def run_and_report(
     return code
 
 
-def _as_text(report: "Report | TraceReport", options: TextOptions, style: Style) -> str:
+def _as_text(report: Report | TraceReport, options: TextOptions, style: Style) -> str:
     if isinstance(report, Report):
         from dscheck.report.text.as_text import report_as_text
 
@@ -245,7 +245,7 @@ def _as_text(report: "Report | TraceReport", options: TextOptions, style: Style)
     return traces_as_text(report, options, style=style)
 
 
-def _summary(report: "Report | TraceReport", style: Style) -> str:
+def _summary(report: Report | TraceReport, style: Style) -> str:
     """Return the line that is printed when the report goes to a file."""
     if isinstance(report, Report):
         from dscheck.report.text.as_text import summary_line
@@ -256,7 +256,7 @@ def _summary(report: "Report | TraceReport", style: Style) -> str:
     return summary_of_traces(report, style=style)
 
 
-def _files_in(report: "Report | TraceReport") -> list[str]:
+def _files_in(report: Report | TraceReport) -> list[str]:
     """Return the files that a report is about, including those that were found in directories."""
     if isinstance(report, Report):
         return [file.path for file in report.files]

@@ -114,7 +114,7 @@ class Commands(click.Group):
             ctx.default_map = {name: defaults_for(resolved[1])}
         return resolved
 
-    def shell_complete(self, ctx: click.Context, incomplete: str) -> list["CompletionItem"]:
+    def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
         """Complete a command name without importing any command."""
         from click.shell_completion import CompletionItem
 

@@ -57,7 +57,7 @@ def interrupts() -> Iterator[None]:
         for number in _SIGNALS:
             signal.signal(number, handler)
 
-    def on_discarded(discarded: "sys.UnraisableHookArgs") -> None:
+    def on_discarded(discarded: sys.UnraisableHookArgs) -> None:
         """Repeat an interrupt that Python has discarded, as in the weak reference's callback that ends each import."""
         if discarded.exc_type is not KeyboardInterrupt or not is_interrupted():
             previous_hook(discarded)

@@ -45,6 +45,5 @@ def _exit(code: int) -> NoReturn:
 
 def _is_measured() -> bool:
     """Return whether a tool such as `coverage run` or `cProfile` runs the command, and saves its data afterwards."""
-    monitoring = getattr(sys, "monitoring", None)  # since Python 3.12
-    has_monitor = monitoring is not None and any(map(monitoring.get_tool, range(_MONITORING_TOOLS)))
+    has_monitor = any(map(sys.monitoring.get_tool, range(_MONITORING_TOOLS)))
     return has_monitor or sys.gettrace() is not None or sys.getprofile() is not None

@@ -34,7 +34,7 @@ class OutputFile:
 
     @staticmethod
     @contextmanager
-    def open(name: str | None, *, is_conversion: bool = False) -> "Iterator[OutputFile | None]":
+    def open(name: str | None, *, is_conversion: bool = False) -> Iterator[OutputFile | None]:
         """Check that `name` is writable, and remove the temporary file on exit. Yields None if `name` is None.
 
         Raises:

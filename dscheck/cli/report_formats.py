@@ -22,7 +22,7 @@ class DrawingStopped(UserError):
     """A diagram could not be drawn within the limits."""
 
 
-def render_if_possible(report: "Report | TraceReport", form: str, limits: Limits) -> str | None:
+def render_if_possible(report: Report | TraceReport, form: str, limits: Limits) -> str | None:
     """Render the report in the format `form`, or print a notice and return None if there is nothing to render.
 
     Having nothing to render is not a usage error: a check that holds has no counterexample to draw.
@@ -47,7 +47,7 @@ def render_if_possible(report: "Report | TraceReport", form: str, limits: Limits
     return text
 
 
-def note_omitted_runs(report: "Report | TraceReport", form: str) -> None:
+def note_omitted_runs(report: Report | TraceReport, form: str) -> None:
     """Explain how to get the runs that a single-run format omits."""
     from dscheck.report.diagrams.picture import figures_of
 
@@ -60,14 +60,14 @@ def note_omitted_runs(report: "Report | TraceReport", form: str) -> None:
         )
 
 
-def print_omitted_caveats(report: "Report | TraceReport", form: str) -> None:
+def print_omitted_caveats(report: Report | TraceReport, form: str) -> None:
     """Print what the passes rest on, if the format holds only runs or states."""
     if form != "text" and not FORMATS[form].verdicts:
         for caveat in caveats_of_passes(report):
             write_stderr(printable(str(caveat)))
 
 
-def print_file_errors(report: "Report | TraceReport", form: str, output: str | None) -> None:
+def print_file_errors(report: Report | TraceReport, form: str, output: str | None) -> None:
     """Print the diagnostics of input files, which would go unnoticed in a diagram, a CI format or a file.
 
     Args:

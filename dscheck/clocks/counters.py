@@ -50,18 +50,18 @@ class Counters(Mapping[Name, int]):
     def _sorted(self) -> list[tuple[Name, int]]:
         return sorted(self._counts.items(), key=lambda item: str(item[0]))
 
-    def at_most(self, other: "Counters[Name]") -> bool:
+    def at_most(self, other: Counters[Name]) -> bool:
         """Return whether every count is at most the corresponding count of `other`."""
         return all(count <= other[name] for name, count in self._counts.items())
 
-    def plus_one(self, name: Name) -> "Counters[Name]":
+    def plus_one(self, name: Name) -> Counters[Name]:
         """Return a copy with the count of `name` incremented."""
         return Counters({**self._counts, name: self[name] + 1})
 
-    def join(self, other: "Counters[Name]") -> "Counters[Name]":
+    def join(self, other: Counters[Name]) -> Counters[Name]:
         """Return the componentwise maximum (the least upper bound)."""
         return Counters({name: max(self[name], other[name]) for name in (*self._counts, *other._counts)})
 
-    def meet(self, other: "Counters[Name]") -> "Counters[Name]":
+    def meet(self, other: Counters[Name]) -> Counters[Name]:
         """Return the componentwise minimum (the greatest lower bound)."""
         return Counters({name: min(self[name], other[name]) for name in self._counts})

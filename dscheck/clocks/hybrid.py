@@ -36,20 +36,20 @@ class HybridClock:
         if self.counter < 0:
             raise ValueError(f"the counter must be non-negative, not {self.counter}")
 
-    def tick(self, now: Time) -> "HybridClock":
+    def tick(self, now: Time) -> HybridClock:
         """Return the clock after a local or send event at physical time `now`."""
         _exact(now)
         physical = max(self.physical, now)
         return HybridClock(physical, self.counter + 1 if physical == self.physical else 0)
 
-    def receive(self, stamp: "HybridClock", now: Time) -> "HybridClock":
+    def receive(self, stamp: HybridClock, now: Time) -> HybridClock:
         """Return the clock after receiving a message with timestamp `stamp` at physical time `now`."""
         _exact(now)
         physical = max(self.physical, stamp.physical, now)
         counters = [clock.counter for clock in (self, stamp) if clock.physical == physical]
         return HybridClock(physical, max(counters) + 1 if counters else 0)
 
-    def compare(self, other: "HybridClock") -> Order:
+    def compare(self, other: HybridClock) -> Order:
         """Compare with `other` lexicographically. The result is never CONCURRENT."""
         return order_of(at_most=self <= other, at_least=self >= other)
 
@@ -69,15 +69,15 @@ class NaiveHybridClock:
     def __post_init__(self) -> None:
         _exact(self.physical)
 
-    def tick(self, now: Time) -> "NaiveHybridClock":
+    def tick(self, now: Time) -> NaiveHybridClock:
         """Return the clock after a local or send event at physical time `now`."""
         return NaiveHybridClock(max(self.physical + 1, now))
 
-    def receive(self, stamp: "NaiveHybridClock", now: Time) -> "NaiveHybridClock":
+    def receive(self, stamp: NaiveHybridClock, now: Time) -> NaiveHybridClock:
         """Return the clock after receiving a message with timestamp `stamp` at physical time `now`."""
         return NaiveHybridClock(max(self.physical + 1, stamp.physical + 1, now))
 
-    def compare(self, other: "NaiveHybridClock") -> Order:
+    def compare(self, other: NaiveHybridClock) -> Order:
         """Compare with `other`. The result is never CONCURRENT."""
         return order_of(at_most=self.physical <= other.physical, at_least=self.physical >= other.physical)
 

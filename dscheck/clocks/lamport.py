@@ -24,15 +24,15 @@ class LamportClock:
         if self.time < 0:
             raise ValueError(f"the time of a Lamport clock must be non-negative, not {self.time}")
 
-    def tick(self) -> "LamportClock":
+    def tick(self) -> LamportClock:
         """Return the clock after a local or send event (rule IR1)."""
         return LamportClock(self.time + 1)
 
-    def receive(self, stamp: "LamportClock") -> "LamportClock":
+    def receive(self, stamp: LamportClock) -> LamportClock:
         """Return the clock after receiving a message whose send event has timestamp `stamp` (rule IR2)."""
         return LamportClock(max(self.time, stamp.time) + 1)
 
-    def compare(self, other: "LamportClock") -> Order:
+    def compare(self, other: LamportClock) -> Order:
         """Compare with `other`. The result is never CONCURRENT, because a scalar clock cannot detect concurrency."""
         return order_of(at_most=self.time <= other.time, at_least=self.time >= other.time)
 

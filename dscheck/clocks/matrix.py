@@ -30,7 +30,7 @@ class MatrixClock(Generic[Process]):
     counts: Counters[tuple[Process, Process]] = field(default_factory=Counters)
 
     @classmethod
-    def of(cls, process: Process, rows: Mapping[Process, Mapping[Process, int]]) -> "MatrixClock[Process]":
+    def of(cls, process: Process, rows: Mapping[Process, Mapping[Process, int]]) -> MatrixClock[Process]:
         """Create the clock of `process` from its rows.
 
         Raises:
@@ -44,11 +44,11 @@ class MatrixClock(Generic[Process]):
         """Return the latest known vector clock of `process`."""
         return VectorClock.of({of: count for (knower, of), count in self.counts.items() if knower == process})
 
-    def tick(self) -> "MatrixClock[Process]":
+    def tick(self) -> MatrixClock[Process]:
         """Return the clock after a local or send event."""
         return MatrixClock(self.process, self.counts.plus_one((self.process, self.process)))
 
-    def receive(self, stamp: "MatrixClock[Process]") -> "MatrixClock[Process]":
+    def receive(self, stamp: MatrixClock[Process]) -> MatrixClock[Process]:
         """Return the clock after receiving a message. `stamp` is the sender's clock after the send event."""
         learnt = Counters({(self.process, of): count for of, count in stamp.row(stamp.process).counts.items()})
         return MatrixClock(self.process, self.counts.join(stamp.counts).join(learnt)).tick()
@@ -65,6 +65,6 @@ class MatrixClock(Generic[Process]):
         """
         return min(self.counts[(process, source)] for process in processes)
 
-    def compare(self, other: "MatrixClock[Process]") -> Order:
+    def compare(self, other: MatrixClock[Process]) -> Order:
         """Compare with `other` componentwise, ignoring the owners of the clocks."""
         return order_of(at_most=self.counts.at_most(other.counts), at_least=other.counts.at_most(self.counts))

@@ -40,7 +40,7 @@ class Siblings(Generic[Replica, Data]):
             seen = seen.join(version.context.counts).join(own)
         return VersionVector(seen)
 
-    def put(self, replica: Replica, context: VersionVector[Replica], data: Data) -> "Siblings[Replica, Data]":
+    def put(self, replica: Replica, context: VersionVector[Replica], data: Data) -> Siblings[Replica, Data]:
         """Return the versions after a write.
 
         Args:
@@ -52,7 +52,7 @@ class Siblings(Generic[Replica, Data]):
         kept = (version for version in self.versions if version[0].dot.number > context[version[0].dot.replica])
         return Siblings(frozenset((*kept, (DottedVersionVector(dot, context), data))))
 
-    def merge(self, other: "Siblings[Replica, Data]") -> "Siblings[Replica, Data]":
+    def merge(self, other: Siblings[Replica, Data]) -> Siblings[Replica, Data]:
         """Return the versions that two replicas hold after synchronizing."""
         together = self.versions | other.versions
         return Siblings(
@@ -87,7 +87,7 @@ class PlainSiblings(Generic[Replica, Data]):
             seen = seen.merge(version)
         return seen
 
-    def put(self, writer: Replica, context: VersionVector[Replica], data: Data) -> "PlainSiblings[Replica, Data]":
+    def put(self, writer: Replica, context: VersionVector[Replica], data: Data) -> PlainSiblings[Replica, Data]:
         """Return the versions after a write.
 
         Args:
@@ -101,7 +101,7 @@ class PlainSiblings(Generic[Replica, Data]):
             frozenset((*(version for version in self.versions if not version[0] <= made), (made, data)))
         )
 
-    def merge(self, other: "PlainSiblings[Replica, Data]") -> "PlainSiblings[Replica, Data]":
+    def merge(self, other: PlainSiblings[Replica, Data]) -> PlainSiblings[Replica, Data]:
         """Return the versions that two servers hold after synchronizing."""
         together = self.versions | other.versions
         return PlainSiblings(
@@ -123,12 +123,12 @@ class LumpedSiblings(Generic[Replica, Data]):
     context: VersionVector[Replica] = field(default_factory=VersionVector)
     values: frozenset[Data] = frozenset()
 
-    def put(self, server: Replica, context: VersionVector[Replica], data: Data) -> "LumpedSiblings[Replica, Data]":
+    def put(self, server: Replica, context: VersionVector[Replica], data: Data) -> LumpedSiblings[Replica, Data]:
         """Return the values after a write at `server` by a client that has read `context`."""
         kept = frozenset() if self.context <= context else self.values
         return LumpedSiblings(self.context.merge(context).update(server), kept | {data})
 
-    def merge(self, other: "LumpedSiblings[Replica, Data]") -> "LumpedSiblings[Replica, Data]":
+    def merge(self, other: LumpedSiblings[Replica, Data]) -> LumpedSiblings[Replica, Data]:
         """Return the values that two servers hold after synchronizing."""
         together = self.context.merge(other.context)
         match self.context.compare(other.context):

@@ -25,7 +25,7 @@ class VectorClock(Generic[Process]):
     counts: Counters[Process] = field(default_factory=Counters)
 
     @classmethod
-    def of(cls, counts: Mapping[Process, int]) -> "VectorClock[Process]":
+    def of(cls, counts: Mapping[Process, int]) -> VectorClock[Process]:
         """Create a clock from its counts.
 
         Raises:
@@ -40,26 +40,26 @@ class VectorClock(Generic[Process]):
         """Iterate over the names with a nonzero count. Without this, Python would index with 0, 1, 2, … forever."""
         return iter(self.counts)
 
-    def tick(self, process: Process) -> "VectorClock[Process]":
+    def tick(self, process: Process) -> VectorClock[Process]:
         """Return the clock of `process` after a local or send event."""
         return VectorClock(self.counts.plus_one(process))
 
-    def merge(self, other: "VectorClock[Process]") -> "VectorClock[Process]":
+    def merge(self, other: VectorClock[Process]) -> VectorClock[Process]:
         """Return the componentwise maximum."""
         return VectorClock(self.counts.join(other.counts))
 
-    def receive(self, stamp: "VectorClock[Process]", process: Process) -> "VectorClock[Process]":
+    def receive(self, stamp: VectorClock[Process], process: Process) -> VectorClock[Process]:
         """Return the clock of `process` after receiving a message with timestamp `stamp`."""
         return self.merge(stamp).tick(process)
 
-    def compare(self, other: "VectorClock[Process]") -> Order:
+    def compare(self, other: VectorClock[Process]) -> Order:
         """Compare with `other` componentwise."""
         return order_of(at_most=self.counts.at_most(other.counts), at_least=other.counts.at_most(self.counts))
 
-    def __le__(self, other: "VectorClock[Process]") -> bool:
+    def __le__(self, other: VectorClock[Process]) -> bool:
         return self.counts.at_most(other.counts)
 
-    def __lt__(self, other: "VectorClock[Process]") -> bool:
+    def __lt__(self, other: VectorClock[Process]) -> bool:
         return self.compare(other) is Order.BEFORE
 
     def __str__(self) -> str:

@@ -25,7 +25,7 @@ class VersionVector(Generic[Replica]):
     counts: Counters[Replica] = field(default_factory=Counters)
 
     @classmethod
-    def of(cls, counts: Mapping[Replica, int]) -> "VersionVector[Replica]":
+    def of(cls, counts: Mapping[Replica, int]) -> VersionVector[Replica]:
         """Create a vector from its counts.
 
         Raises:
@@ -40,22 +40,22 @@ class VersionVector(Generic[Replica]):
         """Iterate over the names with a nonzero count. Without this, Python would index with 0, 1, 2, … forever."""
         return iter(self.counts)
 
-    def update(self, replica: Replica) -> "VersionVector[Replica]":
+    def update(self, replica: Replica) -> VersionVector[Replica]:
         """Return the vector after an update at `replica`."""
         return VersionVector(self.counts.plus_one(replica))
 
-    def merge(self, other: "VersionVector[Replica]") -> "VersionVector[Replica]":
+    def merge(self, other: VersionVector[Replica]) -> VersionVector[Replica]:
         """Return the vector of a version that includes both."""
         return VersionVector(self.counts.join(other.counts))
 
-    def compare(self, other: "VersionVector[Replica]") -> Order:
+    def compare(self, other: VersionVector[Replica]) -> Order:
         """Compare with `other`. CONCURRENT versions are siblings, which the application must reconcile."""
         return order_of(at_most=self.counts.at_most(other.counts), at_least=other.counts.at_most(self.counts))
 
-    def __le__(self, other: "VersionVector[Replica]") -> bool:
+    def __le__(self, other: VersionVector[Replica]) -> bool:
         return self.counts.at_most(other.counts)
 
-    def __lt__(self, other: "VersionVector[Replica]") -> bool:
+    def __lt__(self, other: VersionVector[Replica]) -> bool:
         return self.compare(other) is Order.BEFORE
 
     def __str__(self) -> str:
@@ -98,7 +98,7 @@ class DottedVersionVector(Generic[Replica]):
         """Return whether an update is this version or belongs to its causal past."""
         return dot == self.dot or dot.number <= self.context[dot.replica]
 
-    def compare(self, other: "DottedVersionVector[Replica]") -> Order:
+    def compare(self, other: DottedVersionVector[Replica]) -> Order:
         """Compare with `other`. This version precedes a different one exactly if that one includes its dot."""
         return order_of(at_most=other.includes(self.dot), at_least=self.includes(other.dot))
 

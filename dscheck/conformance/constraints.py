@@ -232,7 +232,7 @@ class RecordedStep:
     links: tuple[Link | None, ...] = ()
     circumstances: Circumstances = _USUAL
 
-    def linked(self, links: tuple[Link | None, ...], *, precedes_lone_send: bool) -> "RecordedStep":
+    def linked(self, links: tuple[Link | None, ...], *, precedes_lone_send: bool) -> RecordedStep:
         """Return a copy for one place in a lane. Most steps need one, and `replace` is several times as slow."""
         own = (self.actor, self.index, self.first, self.sends, self.is_lone_send, self.observes, self.quiet)
         return RecordedStep(*own, self.is_interrupted, precedes_lone_send, self.rules, links, self.circumstances)

@@ -37,7 +37,7 @@ class SendLedger:
     released: tuple[Message, ...] = ()
     lost: tuple[SentMessage, ...] = ()
 
-    def after_step(self, steps: Steps, matcher: StepMatcher, state: State, step: Transition) -> "SendLedger | None":
+    def after_step(self, steps: Steps, matcher: StepMatcher, state: State, step: Transition) -> SendLedger | None:
         """Return the ledger after a transition from `state`, or None if the transition needs a pending message."""
         if not self._has_quorum(steps, matcher, state, step):
             return None
@@ -60,7 +60,7 @@ class SendLedger:
             pending = tuple(sent for sent in pending if sent.sender != crashed)
         return SendLedger(_sorted((*pending, *_unnumbered(matcher.sent(step)))), _sorted(released), lost)
 
-    def after_send(self, matcher: StepMatcher, item: RecordedStep) -> Iterator["SendLedger"]:
+    def after_send(self, matcher: StepMatcher, item: RecordedStep) -> Iterator[SendLedger]:
         """Yield the ledger after a send event, once for each pending message or multicast that the event matches."""
         assert item.first.message is not None
         own = dict.fromkeys(sent for sent in self.pending if sent.sender == item.actor)
@@ -76,7 +76,7 @@ class SendLedger:
                 yield self._releasing(matcher, copies)
             yield self._releasing(matcher, [sent])
 
-    def _releasing(self, matcher: StepMatcher, messages: list[SentMessage]) -> "SendLedger":
+    def _releasing(self, matcher: StepMatcher, messages: list[SentMessage]) -> SendLedger:
         pending = list(self.pending)
         for sent in messages:
             pending.remove(sent)

@@ -107,7 +107,7 @@ class MessageLinks:
                 links[step] = tuple(own)
         return links
 
-    def _of_send(self, index: int, step: int, tickets: "_Tickets") -> Link | None:
+    def _of_send(self, index: int, step: int, tickets: _Tickets) -> Link | None:
         """Return a link with one ticket for each receiver of a delivery that may come from this send."""
         routes = self._routes_of_send.get(index, [])
         if ambiguous := self._routes_of_id.get(self._send_ids[index]):
@@ -117,7 +117,7 @@ class MessageLinks:
         sender = self._nodes[index]
         return Link(tuple([(route.receiver, tickets.of_send(route, sender, step)) for route in routes]))
 
-    def _of_delivery(self, index: int, step: int, tickets: "_Tickets") -> Link:
+    def _of_delivery(self, index: int, step: int, tickets: _Tickets) -> Link:
         route = self._routes[index]
         is_last = self._last_delivery[route] == index
         ticket = tickets.of_delivery(route, step, is_last=is_last)

@@ -52,7 +52,7 @@ class Explanation:
 
     read: Cut
     configuration: Configuration
-    before: "Explanation | None" = None
+    before: Explanation | None = None
     passed: tuple[Transition, ...] = ()
     violation: PropertyViolation | None = None
     anticipated: RecordedStep | None = None
@@ -68,7 +68,7 @@ class Explanation:
         """The last state of the execution."""
         return self.configuration.state
 
-    def path(self) -> "list[Explanation]":
+    def path(self) -> list[Explanation]:
         """Return the path from an initial state to this one."""
         backwards = [self]
         while backwards[-1].before is not None:

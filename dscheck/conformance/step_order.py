@@ -84,7 +84,7 @@ class StepOrder:
                 return (entry,)
         return enabled
 
-    def without_needs(self, indices: Collection[int]) -> "StepOrder":
+    def without_needs(self, indices: Collection[int]) -> StepOrder:
         """Return the order in which some steps wait for no other lane. There must be a lane for each node."""
         lanes = []
         for lane in self.lanes:

@@ -79,7 +79,7 @@ class Clocks(Resource):
         RunEnded: clocks cannot be shifted on this system.
     """
 
-    def __init__(self, job: Job, guard: "Guard") -> None:
+    def __init__(self, job: Job, guard: Guard) -> None:
         super().__init__(job, guard)
         with ExitStack() as cleanup:
             try:
@@ -159,7 +159,7 @@ class Clocks(Resource):
         return readings
 
 
-def shift_clock(cluster: "Cluster", hit: Hit) -> Line:
+def shift_clock(cluster: Cluster, hit: Hit) -> Line:
     """Begin the fault `clock`."""
     offset = hit.random.choice((-1, 1)) * hit.random.uniform(0.5, 1) * cluster.config.faults.skew
     hit.detail = f"{offset:+.3f} s" if abs(offset) >= 1 else f"{offset * 1000:+.4g} ms"
@@ -168,7 +168,7 @@ def shift_clock(cluster: "Cluster", hit: Hit) -> Line:
     return line
 
 
-def restore_clock(cluster: "Cluster", hit: Hit) -> None:
+def restore_clock(cluster: Cluster, hit: Hit) -> None:
     """End the fault `clock`."""
     hit.announce(cluster, "ends")  # The jump back may be what the victim stumbles over.
     hit.effect = cluster.resource(Clocks).restore(hit.victim, cluster.process_ids(hit.victim))

@@ -46,7 +46,7 @@ class Hit:
         onset: set by `begin` if the fault may act before its line is logged: that time, in microseconds of the run.
     """
 
-    kind: "Kind"
+    kind: Kind
     victims: tuple[str, ...]
     seconds: float | None
     random: Random
@@ -64,7 +64,7 @@ class Hit:
         detail = f" ({self.detail})" if self.detail and verb == "begins" else ""
         return f"{self.kind.name} of {self.victim} {verb}{detail}"
 
-    def announce(self, cluster: "Cluster", verb: str) -> Line:
+    def announce(self, cluster: Cluster, verb: str) -> Line:
         """Add that text to the log, and return the new line."""
         return cluster.say(self.line(verb))
 
@@ -95,8 +95,8 @@ class Kind:
     """
 
     name: str
-    begin: Callable[["Cluster", Hit], Line]
-    end: Callable[["Cluster", Hit], None] | None
+    begin: Callable[[Cluster, Hit], Line]
+    end: Callable[[Cluster, Hit], None] | None
     duration: Callable[[float, Random], float] = up_to_length
     needs: Need = Need.NOTHING
     resource: type[Resource] | None = None
@@ -107,4 +107,4 @@ class Kind:
     restarts: bool = False
     hits_all: bool = False
     is_outage: bool = True
-    lead_in: Callable[["Cluster", Hit, Wait], None] | None = None
+    lead_in: Callable[[Cluster, Hit, Wait], None] | None = None

@@ -79,7 +79,7 @@ class Child(Channel):
         return cls(*ours, process)
 
     @classmethod
-    def fork(cls, function: Callable[[Channel], object], siblings: Iterable["Child"]) -> Self:
+    def fork(cls, function: Callable[[Channel], object], siblings: Iterable[Child]) -> Self:
         """Call `function` in a copy of this process, which must have no other threads, with `STOP_SIGNALS` blocked.
 
         The copy closes its inherited ends of the channels to `siblings`, the other children of this process.

@@ -92,7 +92,7 @@ class ForkServers:
             process.kill()
             process.wait()
 
-    def _start_server(self, variables: Mapping[str, str]) -> tuple[socket.socket, "subprocess.Popen[bytes]"]:
+    def _start_server(self, variables: Mapping[str, str]) -> tuple[socket.socket, subprocess.Popen[bytes]]:
         ours, theirs = socket.socketpair()
         with theirs:
             process = subprocess.Popen(  # noqa: S603 - no shell is involved

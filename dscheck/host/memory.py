@@ -36,7 +36,7 @@ def resident_bytes_without_files() -> int:
     return int(_own_process().memory_full_info().uss)
 
 
-def _own_process() -> "psutil.Process":
+def _own_process() -> psutil.Process:
     import psutil
 
     return psutil.Process()

@@ -73,13 +73,13 @@ def lending_network_rights() -> Iterator[None]:
         _call_with_capability_sets("capset", original)  # What is not inheritable ceases to be ambient.
 
 
-def _capability_sets() -> "ctypes.Array[ctypes.c_uint32]":
+def _capability_sets() -> ctypes.Array[ctypes.c_uint32]:
     sets = (ctypes.c_uint32 * 6)()
     _call_with_capability_sets("capget", sets)
     return sets
 
 
-def _call_with_capability_sets(function: str, sets: "ctypes.Array[ctypes.c_uint32]") -> None:
+def _call_with_capability_sets(function: str, sets: ctypes.Array[ctypes.c_uint32]) -> None:
     header = (ctypes.c_uint32 * 2)(_CAPABILITY_VERSION, 0)
     call_libc(function, ctypes.addressof(header), ctypes.addressof(sets))
 

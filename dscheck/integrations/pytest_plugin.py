@@ -14,7 +14,7 @@ class _PlainImports:
     """Finds dscheck's modules before pytest does, which would rewrite the assertions of a plugin's whole package."""
 
     @staticmethod
-    def find_spec(name: str, path: Any = None, _target: Any = None, /) -> "ModuleSpec | None":
+    def find_spec(name: str, path: Any = None, _target: Any = None, /) -> ModuleSpec | None:
         """Return the ordinary spec of one of dscheck's modules, or None for any other."""
         return PathFinder.find_spec(name, path) if name.startswith("dscheck.") else None
 
@@ -25,6 +25,6 @@ if hasattr(pytest, "StashKey"):  # Added in pytest 7, like the hook arguments th
     from dscheck.testing.pytest_support.hooks import *  # noqa: F403 - pytest looks for hooks in this module
 else:
 
-    def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter") -> None:  # type: ignore[misc]
+    def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:  # type: ignore[misc]
         """Say that the plugin is inactive, so that uncollected specs are not mistaken for passing ones."""
         terminalreporter.write_line("dscheck: specs and traces were not collected; upgrade to pytest 7.4 or newer")

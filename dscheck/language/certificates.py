@@ -112,7 +112,7 @@ class _CertificateChecker:
             elif isinstance(part, syntax.LocalVariable):  # Any later statement may assign it.
                 inner = replace(inner, origins={**inner.origins, part.name.name: _Origin.RECEIVER})
 
-    def _within(self, node: object) -> "_CertificateChecker":
+    def _within(self, node: object) -> _CertificateChecker:
         """Add the names that `node` binds. Iterating over constants is a search, so it counts as the receiver's."""
         inner = self
         for part in children(node):

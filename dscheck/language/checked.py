@@ -168,8 +168,8 @@ class CounterMeaning:
 class Expansion:
     """A function or helper specialised to one combination of argument types, with the tables for its body."""
 
-    declaration: "syntax.Function | syntax.Helper"
-    tables: "Tables"
+    declaration: syntax.Function | syntax.Helper
+    tables: Tables
 
 
 CallMeaning = BuiltinMeaning | RecordMeaning | CounterMeaning | Expansion
@@ -385,7 +385,7 @@ class CheckedSpec:
     constant_types: Mapping[str, types.Type] = field(default_factory=dict)
     variable_types: Mapping[tuple[str, str], types.Type] = field(default_factory=dict)
     record_types: Mapping[str, tuple[types.Type, ...]] = field(default_factory=dict)
-    referenced: Mapping[str, "CheckedSpec"] = field(default_factory=dict)
+    referenced: Mapping[str, CheckedSpec] = field(default_factory=dict)
     operations: OperationUses = field(default_factory=OperationUses)
     time_unit: str = ""
     tie_breaker: str = ""

@@ -36,7 +36,7 @@ class _Scope:
     results: list[tuple[syntax.Expression, Dimension]] = field(default_factory=list)
     is_timing: bool = False  # In a timing block, `C(e)` is the reading of a clock.
 
-    def bind(self, name: syntax.Identifier, dimension: Dimension) -> "_Scope":
+    def bind(self, name: syntax.Identifier, dimension: Dimension) -> _Scope:
         return replace(self, names={**self.names, name.name: dimension})
 
 

@@ -166,8 +166,8 @@ class Context:
     types: DeclaredTypes
     findings: Findings
     usage: Usage
-    rules: Callable[["Context", syntax.Expression, Type | None], Type]
-    statements: Callable[["Context", syntax.Block], None]
+    rules: Callable[[Context, syntax.Expression, Type | None], Type]
+    statements: Callable[[Context, syntax.Block], None]
     scope: Scope
     tables: Tables
     locals: Mapping[str, Local] = field(default_factory=dict)
@@ -184,11 +184,11 @@ class Context:
         self.tables.type_of[id(node)] = inferred
         return inferred
 
-    def at(self, scope: Scope) -> "Context":
+    def at(self, scope: Scope) -> Context:
         """Return a copy of this context for another kind of code."""
         return replace(self, scope=scope)
 
-    def with_ghosts(self) -> "Context":
+    def with_ghosts(self) -> Context:
         """Return a copy of this context in which ghost variables may be read."""
         return replace(self, scope=replace(self.scope, ghosts=True))
 
@@ -200,13 +200,13 @@ class Context:
         advice: str = "",
         *,
         declaration: syntax.LocalVariable | None = None,
-    ) -> "Context":
+    ) -> Context:
         """Return a copy of this context with an additional local name, and report any shadowing with `advice`."""
         if self._shadows(name, advice):
             a_type = Unknown()
         return replace(self, locals={**self.locals, name.name: Local(a_type, name.span, what, declaration)})
 
-    def for_value(self, value: syntax.Expression) -> "Context":
+    def for_value(self, value: syntax.Expression) -> Context:
         """Return the context for the right side of an assignment, `let` or `var`."""
         return self if self.results is not None else replace(self, choosing=value)
 

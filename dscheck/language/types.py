@@ -37,14 +37,14 @@ class Id:
 class Optional:
     """A value or `none`."""
 
-    inner: "Type"
+    inner: Type
 
 
 @record
 class Set:
     """A finite set."""
 
-    element: "Type"
+    element: Type
 
 
 @record
@@ -56,15 +56,15 @@ class DistinctValues(Set):
 class Map:
     """A partial map."""
 
-    key: "Type"
-    value: "Type"
+    key: Type
+    value: Type
 
 
 @record
 class List:
     """A bounded list."""
 
-    element: "Type"
+    element: Type
 
 
 @record
@@ -83,7 +83,7 @@ class Record:
 class Tuple:
     """A tuple `(a, b)`."""
 
-    items: tuple["Type", ...]
+    items: tuple[Type, ...]
 
 
 @record

@@ -25,7 +25,7 @@ def unit_of(text: str) -> str:
     return "s" if is_time_of_day(text) else _NUMBER.sub("", text)
 
 
-def _in_unit(text: str, unit: str) -> "Fraction":
+def _in_unit(text: str, unit: str) -> Fraction:
     from fractions import Fraction
 
     written = unit_of(text)

@@ -45,7 +45,7 @@ FORMATS = {
 }
 
 
-def render_report(report: "Report | TraceReport", name: str) -> str:
+def render_report(report: Report | TraceReport, name: str) -> str:
     """Render the report in the format `name`, a key of `FORMATS`.
 
     Raises:

@@ -160,7 +160,7 @@ class Reason:
 
     text: str
     value: str
-    because: tuple["Reason", ...] = ()
+    because: tuple[Reason, ...] = ()
     variables: tuple[str, ...] = ()
 
     @property

@@ -73,7 +73,7 @@ class AssertionWatch:
             _process_watches.remove(self)
             _thread.bystander_depth -= 1
 
-    def take(self) -> "AssertionWatch":
+    def take(self) -> AssertionWatch:
         """Move what has been collected so far to a new watch. Other threads may go on adding to this one."""
         taken = AssertionWatch(self.ignored_modules)
         for name in ("logged", "_created", "_cleared"):

@@ -69,13 +69,13 @@ def replaced(owner: Any, name: str, replacement: object) -> Iterator[None]:
         yield
 
 
-def _words_after_header(value: object, count: int) -> "ctypes.Array[ctypes.c_size_t]":
+def _words_after_header(value: object, count: int) -> ctypes.Array[ctypes.c_size_t]:
     _require_layout(sys.implementation.name == "cpython")  # Elsewhere `id` is not an address.
     _require_layout(object.__basicsize__ + count * ctypes.sizeof(ctypes.c_size_t) <= type(value).__basicsize__)
     return (ctypes.c_size_t * count).from_address(id(value) + object.__basicsize__)
 
 
-def _words_of(kind: type) -> "ctypes.Array[ctypes.c_size_t]":
+def _words_of(kind: type) -> ctypes.Array[ctypes.c_size_t]:
     words = _words_after_header(kind, _VECTORCALL_INDEX + 1)
     _require_layout(words[_MRO_INDEX] == id(kind.__mro__))
     return words
@@ -86,7 +86,7 @@ def _writable(kind: type) -> Iterator[None]:
     words = _words_of(kind)
     flags = ctypes.c_ulong.from_buffer(words, _FLAGS_INDEX * ctypes.sizeof(ctypes.c_size_t))
     own_dict = words[_DICT_INDEX]
-    # Since Python 3.12 the interpreter keeps the dict of some types elsewhere, where `setattr` does not look.
+    # The interpreter keeps the dict of some types elsewhere, where `setattr` does not look.
     actual_dict = id(gc.get_referents(vars(kind))[0])
     _require_layout(flags.value == kind.__flags__ and own_dict in (0, actual_dict))
     try:
@@ -105,7 +105,7 @@ def diverted(function: Any, wrap: Callable[[Callable[..., Any]], Callable[..., A
     Raises:
         CannotPatch: the layout of functions is unknown, or another thread could call one that is half changed.
     """
-    if not getattr(sys, "_is_gil_enabled", lambda: True)():
+    if not sys._is_gil_enabled():
         raise CannotPatch("Python runs without the GIL; set PYTHON_GIL=1")
     # PyCFunctionObject holds: definition, self, module, weak references, vectorcall.
     words = _words_after_header(function, 5)
@@ -130,4 +130,4 @@ def diverted(function: Any, wrap: Callable[[Callable[..., Any]], Callable[..., A
 
 def _require_layout(is_expected: bool) -> None:
     if not is_expected:
-        raise CannotPatch("the objects of this interpreter have an unknown layout; use CPython 3.11 to 3.14")
+        raise CannotPatch("the objects of this interpreter have an unknown layout; use CPython 3.14 or 3.15")

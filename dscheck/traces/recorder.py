@@ -159,7 +159,7 @@ class TraceRecorder:
         key: Any = None,
         fail_on: ExceptionTypes = (),
         final: bool = False,
-    ) -> "RecordedCall":
+    ) -> RecordedCall:
         """Record the invocation of an operation. Use the result in `with` or `async with` around the request.
 
         A client may have any number of operations open.
@@ -178,7 +178,7 @@ class TraceRecorder:
             self._record(node, "invoke", **fields, value=value, **_final_mark(final))
         return RecordedCall(lambda kind, result: self._record(node, kind, **fields, value=result), fail_on)
 
-    def transaction(self, node: NodeId, *, fail_on: ExceptionTypes = (), final: bool = False) -> "RecordedTransaction":
+    def transaction(self, node: NodeId, *, fail_on: ExceptionTypes = (), final: bool = False) -> RecordedTransaction:
         """Record the start of a transaction. Put BEGIN and COMMIT inside `with` or `async with` on the result.
 
         Args:
@@ -224,7 +224,7 @@ class TraceRecorder:
         """Record that a node stops relying on a lock. Call this before the lock is given back."""
         self._record(node, "internal", lock=self._lock_name(lock), holds=False)
 
-    def holding(self, node: NodeId, lock: str | int) -> "CriticalSection":
+    def holding(self, node: NodeId, lock: str | int) -> CriticalSection:
         """Return a context manager, for `with` or `async with`, that calls `acquire` on entry and `release` on exit."""
         return CriticalSection(self, node, lock)
 
@@ -440,7 +440,7 @@ class TraceRecorder:
                 self._events[index] = replace(event, other={**event.other, **marks})
         self._unexamined.clear()
 
-    def _write(self, stream: "_Stream", node: str, kind: EventKind, fields: dict[str, Any]) -> None:
+    def _write(self, stream: _Stream, node: str, kind: EventKind, fields: dict[str, Any]) -> None:
         if "value" in fields:
             try:
                 key, value = self._snapshots.of(fields["key"]), self._snapshots.of(fields["value"])

@@ -24,7 +24,7 @@ class Point:
     _: KW_ONLY
     bold: bool = False
 
-    def moved(self, by: int) -> "Point":
+    def moved(self, by: int) -> Point:
         return replace(self, x=self.x + by)
 
 

@@ -10,7 +10,7 @@ import time
 import pytest
 import z3
 
-from dscheck.base import limits, smt, threads
+from dscheck.base import limits, smt
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.model_checking import pipeline
 from dscheck.model_checking.pipeline import spec_file
@@ -216,18 +216,6 @@ def test_the_default_memory_limit_holds_after_brief_blocks(monkeypatch, is_forke
         assert os.waitpid(child, 0)[1] == 0
     else:
         os._exit(not is_stopped_by_the_default_limit())
-
-
-def test_a_limit_waits_while_its_thread_starts_another(monkeypatch):
-    """The new thread still has the ID of its creator, so it would receive the exception."""
-    unstarted = []
-    monkeypatch.setattr(threads._thread, "start_new_thread", lambda run, _: unstarted.append(run))
-    monkeypatch.setattr(threads, "_MAX_START_SECONDS", 1e6)
-    monkeypatch.setattr(threads, "_starting", {})
-    threads.start_thread(lambda: None)
-    assert not limits._interrupt(threading.get_ident(), limits.OutOfTime)
-    unstarted[0]()
-    assert not threads.is_starting_another(threading.get_ident())
 
 
 @pytest.mark.second_tier

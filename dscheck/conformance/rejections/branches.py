@@ -29,7 +29,7 @@ class Grounds(NamedTuple):
     conditions: Sequence[Condition] = ()
     slots: Collection[int] = ()
 
-    def under(self, heading: str) -> "Grounds":
+    def under(self, heading: str) -> Grounds:
         """Indent the lines as the reasons for a statement."""
         heading += ", because:" if self.lines else ""
         return self._replace(lines=[heading, *(f"  {line}" for line in self.lines)])

@@ -43,7 +43,7 @@ _CUT = Doubt(
 class TimedSearches:
     """The searches of a trace with some excuses. Each runs when its result is first needed."""
 
-    def __init__(self, search: TimedSearch, limit: int, plain: "TimedSearches | None" = None) -> None:
+    def __init__(self, search: TimedSearch, limit: int, plain: TimedSearches | None = None) -> None:
         self._plain = plain
         self.search = search
         self._limit = limit

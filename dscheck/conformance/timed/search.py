@@ -299,13 +299,13 @@ class TimedSearch:
         timeouts = (at for at in self._hidden if rules[at].kind == "timeout")
         return {kind for at in timeouts if any(map(noted_start, effects_in(rules[at].body))) for kind in sent[at]}
 
-    def variant(self, **mode: Any) -> "TimedSearch":
+    def variant(self, **mode: Any) -> TimedSearch:
         """Return this search with other values for some fields of its `Mode`. Both share their caches."""
         search = copy(self)
         search.mode = replace(self.mode, **mode)
         return search
 
-    def excused(self, excuses: Excuses) -> "TimedSearch":
+    def excused(self, excuses: Excuses) -> TimedSearch:
         """Return the search of another reading, given that of the plain one."""
         search = copy(self)
         search.excuses = excuses

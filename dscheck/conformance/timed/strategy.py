@@ -137,7 +137,7 @@ class Outcome:
     frontier: Sequence[TimedExplanation]
     ends_only_without_time: bool
     violates_after_stop: bool
-    stalled: Sequence["Outcome"] = ()
+    stalled: Sequence[Outcome] = ()
 
     @property
     def has_cycles(self) -> bool:

@@ -180,7 +180,7 @@ class Timestamps:
         """Return those of the recorded steps and the last lines."""
         return [*self.windows.values(), *(line.window for line in self.last_lines)]
 
-    def with_earlier_steps(self, lags: Mapping[int, int]) -> "Timestamps":
+    def with_earlier_steps(self, lags: Mapping[int, int]) -> Timestamps:
         """Return the times at which some steps may precede their timestamps by up to a lag each."""
         moved = copy(self)
         moved.windows = self.windows.copy()

@@ -32,7 +32,7 @@ class Writers:
         """Whether any line belongs to its process only by a guess."""
         return bool(self.guessed) or any(span.certain for span in self.spans.values())
 
-    def without_guesses(self) -> "Writers":
+    def without_guesses(self) -> Writers:
         """Return the writers if every guess is wrong."""
         actors = {node: actor for node, actor in self.actors.items() if node not in self.guessed}
         spans = {node: span.certain or span for node, span in self.spans.items()}

@@ -30,7 +30,7 @@ class Symbol:
     detail: str
     span: Span
     named: Span
-    inner: tuple["Symbol", ...] = ()
+    inner: tuple[Symbol, ...] = ()
 
 
 def symbols_of(spec: syntax.Spec, source: SourceFile) -> tuple[Symbol, ...]:

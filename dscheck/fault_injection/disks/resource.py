@@ -48,7 +48,7 @@ _MILDER = (
 class Disks(Resource):
     """A tracer for each node that may be hit, which knows what that node has made durable."""
 
-    def __init__(self, job: Job, guard: "Guard") -> None:
+    def __init__(self, job: Job, guard: Guard) -> None:
         from dscheck.fault_injection.disks.control import Disk  # It needs Linux.
 
         super().__init__(job, guard)
@@ -171,7 +171,7 @@ def _spared_files(storage: Storage) -> Iterator[RunDoubt]:
         yield doubt(seen, "If the program has a setting that avoids these flags, use it.")
 
 
-def stall_disks(cluster: "Cluster", hit: Hit, wait: Wait) -> None:
+def stall_disks(cluster: Cluster, hit: Hit, wait: Wait) -> None:
     """Usually, hold one of the victims' next syncs, and let them go on for a moment."""
     if hit.random.random() >= _STALLED_SHARE:
         return
@@ -185,7 +185,7 @@ def stall_disks(cluster: "Cluster", hit: Hit, wait: Wait) -> None:
         wait(lambda: False, _STALL_SECONDS)
 
 
-def cut_power(cluster: "Cluster", hit: Hit) -> Line:
+def cut_power(cluster: Cluster, hit: Hit) -> Line:
     """Kill the victims, and put their folders into a state that a loss of power can leave."""
     line = cluster.crash(hit.victims)
     cluster.resource(Disks).lose(hit)

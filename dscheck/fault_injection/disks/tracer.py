@@ -149,7 +149,7 @@ class Tracer:
 
     # --- Stopped threads ---
 
-    def _follow(self, pid: int, attached: "SimpleQueue[OSError | None]") -> None:
+    def _follow(self, pid: int, attached: SimpleQueue[OSError | None]) -> None:
         try:
             tracing.attach(pid)
         except OSError as error:

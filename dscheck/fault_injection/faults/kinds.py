@@ -41,11 +41,11 @@ def _often_none(length: float, random: Random) -> float:
 # --- Processes ---
 
 
-def _crash(cluster: "Cluster", hit: Hit) -> Line:
+def _crash(cluster: Cluster, hit: Hit) -> Line:
     return cluster.crash(hit.victims)
 
 
-def _start_again(cluster: "Cluster", hit: Hit) -> None:
+def _start_again(cluster: Cluster, hit: Hit) -> None:
     if not hit.kind.hits_all and not hit.detail:
         hit.detail = _files_in(cluster.folder_of(hit.victim))
     for node in hit.victims:
@@ -64,11 +64,11 @@ def _files_in(folder: Path) -> str:
     return "finds " + ", ".join(f"`{name}` with {counted(size, 'byte')}" for name, size in sorted(sizes.items()))
 
 
-def _pause(cluster: "Cluster", hit: Hit) -> Line:
+def _pause(cluster: Cluster, hit: Hit) -> Line:
     return cluster.pause(hit.victim, hit.line("begins"))
 
 
-def _resume(cluster: "Cluster", hit: Hit) -> None:
+def _resume(cluster: Cluster, hit: Hit) -> None:
     hit.announce(cluster, "ends")  # It precedes whatever the victim does next.
     if hit.victim in cluster.running:
         cluster.running[hit.victim].resume()
@@ -102,7 +102,7 @@ _NO_STREAM = "it met no TCP packet with data; for UDP, use `loss` or `duplicate`
 # --- Kinds that the run file defines by two shell commands ---
 
 
-def _begin_own(cluster: "Cluster", hit: Hit) -> Line:
+def _begin_own(cluster: Cluster, hit: Hit) -> Line:
     hit.onset = cluster.log.now()  # The program may react while the command still runs.
     cluster.own_faults.begin(hit.kind.name, hit.victim)
     line = hit.announce(cluster, "begins")
@@ -110,13 +110,13 @@ def _begin_own(cluster: "Cluster", hit: Hit) -> Line:
     return line
 
 
-def _end_own(cluster: "Cluster", hit: Hit) -> None:
+def _end_own(cluster: Cluster, hit: Hit) -> None:
     hit.announce(cluster, "ends")
     cluster.own_faults.end(hit.victim)
     _after_own_command(cluster)
 
 
-def _after_own_command(cluster: "Cluster") -> None:
+def _after_own_command(cluster: Cluster) -> None:
     for resource in cluster.resources:
         resource.after_own_command()
 

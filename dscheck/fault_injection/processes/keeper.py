@@ -20,7 +20,7 @@ REPORT = struct.Struct("i")  # first the command's process id or a negated errno
 _ORPHAN_SECONDS = 0.1  # Until a dead orphan is reaped, its last lines can be traced to this command.
 
 
-def keep(start: Callable[[], "subprocess.Popen[bytes]"], reports: int) -> NoReturn:
+def keep(start: Callable[[], subprocess.Popen[bytes]], reports: int) -> NoReturn:
     """Start a command from this forked process, write two `REPORT`s to a descriptor, and wait to be killed."""
     try:
         os.setsid()

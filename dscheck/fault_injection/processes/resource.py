@@ -56,7 +56,7 @@ class Resource:
         guard: takes what must be cleaned up even if the worker is killed.
     """
 
-    def __init__(self, job: Job, guard: "Guard") -> None:
+    def __init__(self, job: Job, guard: Guard) -> None:
         self.config = job.config
 
     @classmethod

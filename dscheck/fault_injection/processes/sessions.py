@@ -59,7 +59,7 @@ class Session:
             for preparation in preparations:
                 preparation()
 
-        def start() -> "subprocess.Popen[bytes]":
+        def start() -> subprocess.Popen[bytes]:
             return subprocess.Popen(  # noqa: S603 - running the user's commands is the purpose
                 ["/bin/sh", "-c", command],
                 cwd=folder,

@@ -40,11 +40,11 @@ class Table:
             if key not in keys:
                 raise self.error(key, "is not a known key", hint(key, keys, f"the keys are {', '.join(keys)}"))
 
-    def with_values(self, values: Mapping[str, Any]) -> "Table":
+    def with_values(self, values: Mapping[str, Any]) -> Table:
         """Return a copy in which some keys are added or replaced."""
         return Table(self._file, self._name, {**self.values, **values})
 
-    def table(self, key: str) -> "Table":
+    def table(self, key: str) -> Table:
         """Return a nested table, which is empty if it is absent."""
         name = f"{self._name}.{key}".lstrip(".")
         values = self.values.get(key, {})

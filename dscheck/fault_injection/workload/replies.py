@@ -53,7 +53,7 @@ class Unanswered(Exception):
         replies: if it is a transaction, those of the steps that preceded the error.
     """
 
-    replies: Sequence["Reply"] = ()
+    replies: Sequence[Reply] = ()
 
 
 class Aborted(Unanswered):

@@ -42,7 +42,7 @@ class Run:
 
     times: Mapping[str, Fraction]
     readings: Mapping[tuple[str, str], Fraction]
-    named: Callable[[str, "Run"], Plain]
+    named: Callable[[str, Run], Plain]
 
 
 def evaluate(expression: syntax.Expression, run: Run) -> Plain:

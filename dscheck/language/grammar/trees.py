@@ -44,7 +44,7 @@ class Tree:
     """
 
     data: str
-    children: "list[Node]"
+    children: list[Node]
     start_pos: int
     end_pos: int
 

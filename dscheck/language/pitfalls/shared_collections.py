@@ -102,10 +102,10 @@ class _State:
     links: set[_Link] = field(default_factory=set)
     stale: set[_Staleness] = field(default_factory=set)
 
-    def copy(self) -> "_State":
+    def copy(self) -> _State:
         return _State(set(self.links), set(self.stale))
 
-    def include(self, other: "_State") -> None:
+    def include(self, other: _State) -> None:
         self.links |= other.links
         self.stale |= other.stale
 
@@ -113,7 +113,7 @@ class _State:
         self.links = {link for link in self.links if name not in (link.target.name, link.source.name)}
         self.stale = {one for one in self.stale if one.name != name}
 
-    def without_frame(self, frame: int) -> "_State":
+    def without_frame(self, frame: int) -> _State:
         links = {link for link in self.links if frame not in (link.target.name.frame, link.source.name.frame)}
         return _State(links, {one for one in self.stale if one.name.frame != frame})
 

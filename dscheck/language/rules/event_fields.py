@@ -52,7 +52,7 @@ class DeclaredField:
         return "".join(parts)
 
 
-def parse_fields(source: SourceFile, node: "syntax.EventFields | None") -> tuple[DeclaredField, ...]:
+def parse_fields(source: SourceFile, node: syntax.EventFields | None) -> tuple[DeclaredField, ...]:
     """Split the string after `as`, if there is one, into its pairs.
 
     Raises:

@@ -69,8 +69,8 @@ class ExactDuration(Decimal):
 class Scaled(Node):
     """What the analysis makes of `TTL * (1 - DRIFT)`: an integer times an exact constant, rounded down, and its text"""
 
-    operand: "Expression"
-    factor: "Expression"
+    operand: Expression
+    factor: Expression
     text: str
 
 
@@ -97,7 +97,7 @@ class Name(Node):
 class Attribute(Node):
     """`p.mode`, `Node.last`, `point.x`"""
 
-    base: "Expression"
+    base: Expression
     name: Identifier
 
 
@@ -105,8 +105,8 @@ class Attribute(Node):
 class Index(Node):
     """`queue[self]`, `log[0]`"""
 
-    base: "Expression"
-    index: "Expression"
+    base: Expression
+    index: Expression
 
 
 @record
@@ -126,7 +126,7 @@ class PositionOf(Index):
     """What the analysis makes of `l.index(x)`: a lookup in the map from each element to its first position"""
 
 
-def timer_and_index(argument: "Expression") -> tuple["Expression", "Expression | None"]:
+def timer_and_index(argument: Expression) -> tuple[Expression, Expression | None]:
     """Split the argument of `running` into the timer, such as `t` or `p.t`, and its index if it has one."""
     return (argument.base, argument.index) if isinstance(argument, Index) else (argument, None)
 
@@ -135,19 +135,19 @@ def timer_and_index(argument: "Expression") -> tuple["Expression", "Expression |
 class Slice(Node):
     """`log[1..n]`, `log[1..]`, `log[..n]`; the upper bound is exclusive"""
 
-    base: "Expression"
-    low: "Expression | None"
-    high: "Expression | None"
+    base: Expression
+    low: Expression | None
+    high: Expression | None
 
 
 @record
 class ClampedSlice(Node):
     """`log[1:n]`, `log[:n]`, `log[::-1]`; as in Python, a bound may lie outside the list"""
 
-    base: "Expression"
-    low: "Expression | None"
-    high: "Expression | None"
-    step: "Expression | None" = None
+    base: Expression
+    low: Expression | None
+    high: Expression | None
+    step: Expression | None = None
 
 
 @record
@@ -155,7 +155,7 @@ class Call(Node):
     """`len(log)`, `up(p)`, `hears(self, q)`, `Point(1, 2)`, `sent(Request, Reply)`, `old(p.mode)`"""
 
     function: Identifier
-    arguments: tuple["Expression", ...]
+    arguments: tuple[Expression, ...]
 
 
 @record
@@ -168,7 +168,7 @@ class BuiltinCall(Call):
     """A call that a rewrite has made. It means the built-in function, even if the spec defines one of that name"""
 
 
-def builtin_call(name: str, *arguments: "Expression", span: Span = NOWHERE) -> BuiltinCall:
+def builtin_call(name: str, *arguments: Expression, span: Span = NOWHERE) -> BuiltinCall:
     """Return a call of a built-in function. No rewrite may use a plain `Call`, whose name the spec can capture."""
     return BuiltinCall(Identifier(name, span=span), arguments, span=span)
 
@@ -178,14 +178,14 @@ class NamedArgument(Node):
     """`term = 1` in a record or message, or an option of `sorted`, `min` or `max`, such as `default = 0`"""
 
     name: Identifier
-    value: "Expression"
+    value: Expression
 
 
 @record
 class Starred(Node):
     """`*pair` among the arguments of a call or the items of a literal"""
 
-    value: "Expression"
+    value: Expression
 
 
 @record
@@ -193,57 +193,57 @@ class Lambda(Node):
     """`lambda e: e.term`, as the `key` of `sorted`, `min` or `max`"""
 
     name: Identifier
-    body: "Expression"
+    body: Expression
 
 
 @record
 class SortKey(Node):
     """What the analysis makes of the body of a `key`, which may be a tuple and must not be `none`"""
 
-    value: "Expression"
+    value: Expression
 
 
 @record
 class TupleOf(Node):
     """`(mine, self)`; compared lexicographically"""
 
-    items: tuple["Expression", ...]
+    items: tuple[Expression, ...]
 
 
 @record
 class SetOf(Node):
     """`{a, b}`; `{}` is the empty set or the empty map, whichever is expected."""
 
-    items: tuple["Expression", ...]
+    items: tuple[Expression, ...]
 
 
 @record
 class Interval(Node):
     """`0..N`, the set of these numbers"""
 
-    low: "Expression"
-    high: "Expression"
+    low: Expression
+    high: Expression
 
 
 @record
 class Positions(Interval):
     """`0..len(items) - 1`, where the analysis iterates over a list whose length may have no bound"""
 
-    items: "Expression"
+    items: Expression
 
 
 @record
 class MapOf(Node):
     """`{a: 1, b: 2}`"""
 
-    items: tuple[tuple["Expression", "Expression"], ...]
+    items: tuple[tuple[Expression, Expression], ...]
 
 
 @record
 class ListOf(Node):
     """`[a, b]`"""
 
-    items: tuple["Expression", ...]
+    items: tuple[Expression, ...]
 
 
 @record
@@ -251,7 +251,7 @@ class Binder(Node):
     """`q in Node`; those of `p, q in Node` share one node in `over`"""
 
     name: Identifier
-    over: "Expression"
+    over: Expression
 
 
 Targets = tuple["Identifier | Targets", ...]
@@ -271,10 +271,10 @@ class Comprehension(Node):
     """`{e for q in S if c}` (kind set) or `[e for q in S if c]` (kind list); `more` has any further generators"""
 
     kind: Literal["set", "list"]
-    element: "Expression"
+    element: Expression
     binder: Binder
-    condition: "Expression | None"
-    more: tuple["Generator", ...] = ()
+    condition: Expression | None
+    more: tuple[Generator, ...] = ()
 
 
 @record
@@ -291,11 +291,11 @@ class LazyGenerator(Comprehension):
 class MapComprehension(Node):
     """`{k: v for q in S if c}`; `more` has any further generators"""
 
-    key: "Expression"
-    value: "Expression"
+    key: Expression
+    value: Expression
     binder: Binder
-    condition: "Expression | None"
-    more: tuple["Generator", ...] = ()
+    condition: Expression | None
+    more: tuple[Generator, ...] = ()
 
 
 @record
@@ -304,7 +304,7 @@ class Quantifier(Node):
 
     kind: Literal["forall", "exists"]
     binders: tuple[Binder, ...]
-    body: "Expression"
+    body: Expression
 
 
 @record
@@ -313,7 +313,7 @@ class EventQuantifier(Node):
 
     kind: Literal["forall", "exists"]
     names: tuple[Identifier, ...]
-    body: "Expression"
+    body: Expression
 
 
 @record
@@ -321,7 +321,7 @@ class Count(Node):
     """`count(p in Node if p.inside)`, `count(p, q in Node if p.x == q.x)`"""
 
     binders: tuple[Binder, ...]
-    condition: "Expression | None"
+    condition: Expression | None
 
 
 @record
@@ -329,7 +329,7 @@ class Generator(Node):
     """`for q in S if c`, one clause of an aggregate or comprehension. A `joined` one has a comma for its `for`."""
 
     binder: Binder
-    condition: "Expression | None"
+    condition: Expression | None
     joined: bool = False
 
 
@@ -343,7 +343,7 @@ class Aggregate(Node):
     """`all(e for p in Node if c for q in Node)` and likewise `any`, `sum`, `min`, `max`"""
 
     kind: Literal["sum", "min", "max", "all", "any"]
-    element: "Expression"
+    element: Expression
     generators: tuple[Generator, ...]
     default: NamedArgument | None = None
 
@@ -353,8 +353,8 @@ class Binary(Node):
     """Two operands and one of `and or implies iff + - * / // % ** & | ^ in is`, `not in`, `is not`."""
 
     operator: str
-    left: "Expression"
-    right: "Expression"
+    left: Expression
+    right: Expression
 
 
 @record
@@ -366,7 +366,7 @@ class Union(Binary):
 class Comparison(Node):
     """A chain of `== != < <= > >=`, such as `a < b <= c`."""
 
-    operands: tuple["Expression", ...]
+    operands: tuple[Expression, ...]
     operators: tuple[str, ...]
 
 
@@ -386,8 +386,8 @@ class EventOrder(Node):
     """`a -> b`, a happened before b; `a || b`, neither happened before the other"""
 
     operator: Literal["->", "||"]
-    left: "Expression"
-    right: "Expression"
+    left: Expression
+    right: Expression
 
 
 @record
@@ -395,16 +395,16 @@ class Unary(Node):
     """`not e`, `-e`"""
 
     operator: Literal["not", "-"]
-    operand: "Expression"
+    operand: Expression
 
 
 @record
 class IfElse(Node):
     """`a if c else b`. If it `switches_step`, the `{}` that `shorthands.variants` has put last may stand for `[]`."""
 
-    then: "Expression"
-    condition: "Expression"
-    otherwise: "Expression"
+    then: Expression
+    condition: Expression
+    otherwise: Expression
     switches_step: bool = field(default=False, repr=False)
 
 
@@ -413,7 +413,7 @@ class Temporal(Node):
     """`always a`, `eventually a`, `a until b`, `a ~> b`"""
 
     operator: Literal["always", "eventually", "until", "~>"]
-    operands: tuple["Expression", ...]
+    operands: tuple[Expression, ...]
 
 
 @record
@@ -421,7 +421,7 @@ class MemberCall(Node):
     """`p.rights(1)`, a function of a process in a property, or `p.serve(q)`, an action in `enabled`"""
 
     member: Attribute
-    arguments: tuple["Expression", ...]
+    arguments: tuple[Expression, ...]
 
 
 @record
@@ -432,7 +432,7 @@ class LocalValue(Node):
     """
 
     name: Identifier
-    value: "Expression"
+    value: Expression
     saved_for: str = field(default="", repr=False)
 
 
@@ -441,7 +441,7 @@ class LetBlock(Node):
     """The body of a function that begins with `let` lines. They are evaluated in order, before `result`."""
 
     values: tuple[LocalValue, ...]
-    result: "Expression"
+    result: Expression
 
 
 @record
@@ -493,22 +493,22 @@ class InlineEnum(Node):
 class OptionalType(Node):
     """`Node?`"""
 
-    inner: "Type"
+    inner: Type
 
 
 @record
 class SetType(Node):
     """`set[T]`"""
 
-    element: "Type"
+    element: Type
 
 
 @record
 class MapType(Node):
     """`map[K, V]`"""
 
-    key: "Type"
-    value: "Type"
+    key: Type
+    value: Type
 
 
 @record
@@ -520,7 +520,7 @@ class DictType(MapType):
 class TupleType(Node):
     """`(A, B)`, or `tuple[A, B]` if it `has_keyword`"""
 
-    items: tuple["Type", ...]
+    items: tuple[Type, ...]
     has_keyword: bool = False
 
 
@@ -528,7 +528,7 @@ class TupleType(Node):
 class ListType(Node):
     """`list[T, max]`"""
 
-    element: "Type"
+    element: Type
     capacity: Expression | None
 
 

@@ -264,8 +264,8 @@ class If(Node):
         completes_loop: Its `else` is that of the loop before it, and its test says that `break` has left the loop.
     """
 
-    branches: tuple[tuple[Expression, "Block"], ...]
-    otherwise: "Block | None"
+    branches: tuple[tuple[Expression, Block], ...]
+    otherwise: Block | None
     tests_flag: bool = field(default=False, repr=False)
     covers_search: bool = field(default=False, repr=False)
     completes_loop: bool = field(default=False, repr=False)
@@ -277,7 +277,7 @@ class Case(Node):
 
     pattern: Expression
     guard: Expression | None
-    body: "Block"
+    body: Block
 
 
 @record
@@ -300,10 +300,10 @@ class For(Node):
     """
 
     binder: Binder
-    body: "Block"
+    body: Block
     joined: bool = False
     flags: tuple[str, ...] = field(default=(), repr=False)
-    otherwise: "Block | None" = field(default=None, repr=False)
+    otherwise: Block | None = field(default=None, repr=False)
 
 
 @record
@@ -311,7 +311,7 @@ class Choose(Node):
     """`choose v in S:`: a nondeterministic choice, or a probabilistic one if `by_chance` is set."""
 
     binder: Binder
-    body: "Block"
+    body: Block
     by_chance: bool = False
 
 

@@ -38,7 +38,7 @@ def has_seconds(text: str) -> bool:
     return text.count(":") == 2 or "." in text
 
 
-def seconds_of(text: str) -> "Fraction":
+def seconds_of(text: str) -> Fraction:
     """Return the seconds since midnight of a valid time of day."""
     from fractions import Fraction
 

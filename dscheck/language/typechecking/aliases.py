@@ -69,16 +69,16 @@ class _State:
     pending: dict[_Link, Span] = field(default_factory=dict)
     moved: set[_Link] = field(default_factory=set)
 
-    def copy(self) -> "_State":
+    def copy(self) -> _State:
         return _State(set(self.links), dict(self.stale), dict(self.pending), set(self.moved))
 
-    def include(self, other: "_State") -> None:
+    def include(self, other: _State) -> None:
         self.links |= other.links
         self.stale |= other.stale
         self.pending |= other.pending
         self.moved |= other.moved
 
-    def covers(self, other: "_State") -> bool:
+    def covers(self, other: _State) -> bool:
         has_changes = other.stale.keys() <= self.stale.keys() and other.pending.keys() <= self.pending.keys()
         return has_changes and other.links <= self.links and other.moved <= self.moved
 

@@ -168,7 +168,7 @@ class Frame:
         names = [self.invariant_value(part) for part in walk(node) if isinstance(part, syntax.Name)]
         return None if None in names else (node, *names)
 
-    def bind(self, name: syntax.Identifier, value: object) -> "Frame":
+    def bind(self, name: syntax.Identifier, value: object) -> Frame:
         """Return this frame with an additional name."""
         return replace(self, values={**self.values, name.name: value})
 

@@ -32,7 +32,7 @@ class Circuit:
         self.gates: list[tuple[Bit, ...]] = [(), ()]
         self._known: dict[tuple[Bit, ...], Bit] = {}
 
-    def copy(self) -> "Circuit":
+    def copy(self) -> Circuit:
         """Return a circuit with the same nodes, which grows independently."""
         other = Circuit()
         other.gates = self.gates.copy()
@@ -149,7 +149,7 @@ class Circuit:
                 stack.extend(map(abs, self.gates[node]))
         return sorted(seen)
 
-    def copy_into(self, target: "Circuit", cone: Sequence[int], given: Mapping[int, Bit]) -> dict[Bit, Bit]:
+    def copy_into(self, target: Circuit, cone: Sequence[int], given: Mapping[int, Bit]) -> dict[Bit, Bit]:
         """Copy a cone into another circuit, and return the image of each of its bits.
 
         `given` has the images of some inputs. Each other input becomes a new input of `target`.

@@ -188,7 +188,7 @@ class Steps:
         )
 
     @cached_property
-    def with_receipts(self) -> "Steps":
+    def with_receipts(self) -> Steps:
         """These transitions, plus the deliveries that the model abstracts away but a log may record."""
         system = self.system
         if not system.receipts:

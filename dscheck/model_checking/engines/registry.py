@@ -72,7 +72,7 @@ def stepper_of(engine: EngineEntry, system: System, formulas: Formulas) -> Stepp
     return engine.stepper(system, formulas)
 
 
-def local_stepper(system: System, blank: State, engine: str = "auto") -> "LocalStepper":
+def local_stepper(system: System, blank: State, engine: str = "auto") -> LocalStepper:
     """Create the stepper for the analyses of the reductions. It is native if the engine is and the runtime allows."""
     from dscheck.model_checking.engines.local_steps import LocalStepper
 

@@ -103,10 +103,10 @@ class Work:
 class GraphRecorder(Protocol):
     """Takes the state graph of a native search that has no reductions or bounds, one worker and the plain store."""
 
-    def compile(self, system: System, queries: Queries, initial: Sequence[State]) -> "Compiled":
+    def compile(self, system: System, queries: Queries, initial: Sequence[State]) -> Compiled:
         """Compile the system so that the search records what is needed."""
 
-    def keep(self, model: Any, search: "NativeSearch") -> None:
+    def keep(self, model: Any, search: NativeSearch) -> None:
         """Take over a search that has explored every state, and its `NativeModel`."""
 
 
@@ -143,7 +143,7 @@ class Request:
     observer: Observer | None
     options: NativeOptions
     start_time: float
-    symmetry: "Symmetry | None" = None
+    symmetry: Symmetry | None = None
     precedences: Sequence[Precedence] = ()
     pacer: Pacer | None = None
     guide: Guide | None = None
@@ -178,7 +178,7 @@ class Request:
 
         return saved_states(self.options.checkpoint)
 
-    def limited_to(self, states: int | None, *, keeps_cut_level: bool = False) -> "Request":
+    def limited_to(self, states: int | None, *, keeps_cut_level: bool = False) -> Request:
         """Return the request with a further limit on states, if one is given. A checkpoint may already exceed it."""
         if states is None:
             return self
@@ -187,7 +187,7 @@ class Request:
         is_budget = self.is_budget or self.limits.max_states is None
         return replace(self, limits=limits, is_budget=is_budget, keeps_cut_level=keeps_cut_level)
 
-    def for_purpose(self, purpose: str) -> "Request":
+    def for_purpose(self, purpose: str) -> Request:
         """Return the request whose searches are listed under this purpose."""
         return replace(self, log=self.log and self.log.about(purpose))
 

@@ -36,7 +36,7 @@ class SearchLog:
     reductions: Sequence[str] = ()
     entries: dict[object, str] = field(default_factory=dict)
 
-    def about(self, purpose: str) -> "SearchLog":
+    def about(self, purpose: str) -> SearchLog:
         """Return the log for the searches with this more particular purpose."""
         return replace(self, purposes=(*self.purposes, purpose))
 

@@ -79,12 +79,12 @@ def timeline_of(system: System, monitor: Monitor, run: Run) -> Timeline | None:
     return Timeline("", "", "", tuple(operations), last, None, "", impossible=last, alternatives=results)
 
 
-def _history(system: System, monitor: Monitor, run: Run, texts: "_Texts") -> list[_Event]:
+def _history(system: System, monitor: Monitor, run: Run, texts: _Texts) -> list[_Event]:
     """Return the events up to the response that leaves no linearization."""
     return [event for event in _events(system, monitor, run, texts) if event.candidates]
 
 
-def _conclusion(last: _Event, texts: "_Texts") -> str:
+def _conclusion(last: _Event, texts: _Texts) -> str:
     name = last.operation[0]
     if last.kind == "failed":
         return f"the earlier results show that this {name} did take effect"
@@ -94,7 +94,7 @@ def _conclusion(last: _Event, texts: "_Texts") -> str:
     return f"in every valid order, the last {name} returns {' or '.join(results)}"
 
 
-def _possible_results(last: _Event, texts: "_Texts") -> tuple[str, ...]:
+def _possible_results(last: _Event, texts: _Texts) -> tuple[str, ...]:
     """Return what the last operation returns in the valid orders."""
     if last.kind != "result":
         return ()
@@ -107,7 +107,7 @@ def _possible_results(last: _Event, texts: "_Texts") -> tuple[str, ...]:
     return tuple(sorted(set(map(texts.result, responses))))
 
 
-def _events(system: System, monitor: Monitor, run: Run, texts: "_Texts") -> Iterator[_Event]:
+def _events(system: System, monitor: Monitor, run: Run, texts: _Texts) -> Iterator[_Event]:
     """Run each step again with a one-way choice before each event, so that its values appear among the bindings."""
 
     def probed(effect: Effect) -> Effects | None:

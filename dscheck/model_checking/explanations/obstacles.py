@@ -82,7 +82,7 @@ class _Node:
 
     text: str
     changes: int
-    below: list["_Node"] = field(default_factory=list)
+    below: list[_Node] = field(default_factory=list)
 
     def reason(self) -> Reason:
         return Reason(self.text, "", tuple(node.reason() for node in self.below))

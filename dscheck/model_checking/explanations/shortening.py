@@ -57,7 +57,7 @@ def _note_about_length(name: str, bound: int) -> str:
 
 
 def shorter_violations(
-    shrinker: "Shrinker", violation: Violation, poll: Callable[[], None] = lambda: None
+    shrinker: Shrinker, violation: Violation, poll: Callable[[], None] = lambda: None
 ) -> Iterator[Violation]:
     """Yield ever shorter runs, if the violation is of a kind that can be shortened. `poll` may raise to end that."""
     start = violation.schedule.initial

@@ -56,7 +56,7 @@ class _Evaluator:
             raise NotConstantError("this is `none`", node.span)
         return value
 
-    def _bound(self, name: syntax.Identifier, value: Value) -> "_Evaluator":
+    def _bound(self, name: syntax.Identifier, value: Value) -> _Evaluator:
         return replace(self, names={**self.names, name.name: value})
 
     def _type(self, node: syntax.Expression) -> types.Type:
@@ -266,10 +266,10 @@ class _Evaluator:
                 return self._rank(value, types.Set(types.Tuple((key, image))))
         return value
 
-    def _matches(self, binders: Sequence[syntax.Binder]) -> Iterator["_Evaluator"]:
+    def _matches(self, binders: Sequence[syntax.Binder]) -> Iterator[_Evaluator]:
         return self._each([syntax.Generator(binder, None) for binder in binders])
 
-    def _each(self, generators: Sequence[syntax.Generator]) -> Iterator["_Evaluator"]:
+    def _each(self, generators: Sequence[syntax.Generator]) -> Iterator[_Evaluator]:
         if not generators:
             yield self
             return

@@ -29,7 +29,7 @@ class EnumValue:
 class DecimalValue:
     """The value of a decimal constant, or of one that only timing blocks read and that is no integer."""
 
-    exact: "Fraction"
+    exact: Fraction
 
     def __str__(self) -> str:
         return time_text(self.exact)
@@ -152,7 +152,7 @@ def limited(number: int, expression: syntax.Expression) -> int:
     return number
 
 
-def evaluate_exact(expression: syntax.Expression, constants: Mapping[str, Constant]) -> "Fraction":
+def evaluate_exact(expression: syntax.Expression, constants: Mapping[str, Constant]) -> Fraction:
     """Evaluate a drift, a decimal constant or a decimal factor, with exact division.
 
     Raises:

@@ -58,29 +58,29 @@ class Id:
 class Optional:
     """None, or a value of `inner`."""
 
-    inner: "Domain"
+    inner: Domain
 
 
 @record
 class Set:
     """The sets of values of `element`."""
 
-    element: "Domain"
+    element: Domain
 
 
 @record
 class Map:
     """The partial maps from `key` to `value`."""
 
-    key: "Domain"
-    value: "Domain"
+    key: Domain
+    value: Domain
 
 
 @record
 class List:
     """Lists of at most `capacity` elements. A channel has capacity None, which means unbounded."""
 
-    element: "Domain"
+    element: Domain
     capacity: int | None
 
 
@@ -89,15 +89,15 @@ class Record:
     """Records with named fields."""
 
     name: str
-    fields: tuple[tuple[str, "Domain"], ...]
+    fields: tuple[tuple[str, Domain], ...]
 
     @cached_property
-    def items(self) -> tuple["Domain", ...]:
+    def items(self) -> tuple[Domain, ...]:
         """The domains of the fields."""
         return tuple(field for _, field in self.fields)
 
     @cached_property
-    def declared_fields(self) -> tuple[tuple[str, "Domain"], ...]:
+    def declared_fields(self) -> tuple[tuple[str, Domain], ...]:
         """The fields that the spec declares. The lowering appends clocks (`@`) and other data (`·`) to a message."""
         return tuple(field for field in self.fields if not field[0].startswith(("@", "·")))
 
@@ -106,7 +106,7 @@ class Record:
 class Tuple:
     """Tuples of unnamed fields."""
 
-    items: tuple["Domain", ...]
+    items: tuple[Domain, ...]
 
 
 @record
@@ -137,7 +137,7 @@ class Message:
 class Bag:
     """The multisets of values of `element`."""
 
-    element: "Domain"
+    element: Domain
 
 
 Domain = (

@@ -63,7 +63,7 @@ class Durations:
     """
 
     timers: Mapping[tuple[str, str], Duration] = field(default_factory=dict)
-    drift: Mapping[str, "Fraction"] = field(default_factory=dict)
+    drift: Mapping[str, Fraction] = field(default_factory=dict)
     offsets: Mapping[str, int] = field(default_factory=dict)
     delay: Duration | None = None
     pauses: Mapping[str, Duration] = field(default_factory=dict)
@@ -78,7 +78,7 @@ class Durations:
     declarations: tuple[syntax.Declaration, ...] = field(default=(), compare=False, repr=False)
     unit: str = field(default="", repr=False)
     constant_texts: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
-    noted: "Durations | None" = field(default=None, repr=False)
+    noted: Durations | None = field(default=None, repr=False)
 
     @property
     def restricts_runs(self) -> bool:
@@ -90,7 +90,7 @@ class Durations:
         """Whether the runs or the properties depend on time."""
         return self.restricts_runs or bool(self.within)
 
-    def without_bounds(self) -> "Durations":
+    def without_bounds(self) -> Durations:
         """Return the settings under `timed = false`."""
         return replace(self, timers={}, drift={}, delay=None, pauses={}, ignored=True)
 
@@ -283,7 +283,7 @@ class _Resolver:
                 return "no timer on such a clock has a duration", "give one a duration, as in `timer t = 100`"
         return None
 
-    def _value(self, key: _Key, expression: syntax.Expression) -> "Duration | Fraction":
+    def _value(self, key: _Key, expression: syntax.Expression) -> Duration | Fraction:
         subject = {
             "clock": f"the {key[1]} of `{key[-1]}`",
             "timers": f"the duration of `{key[-1]}`",
@@ -313,7 +313,7 @@ class _Resolver:
             raise _InvalidError(f"{subject}, {duration}, {problem[0]}", problem[1])
         return duration
 
-    def _drift(self, subject: str, expression: syntax.Expression) -> "Fraction":
+    def _drift(self, subject: str, expression: syntax.Expression) -> Fraction:
         drift = evaluate_exact(expression, self.constants)
         if not 0 <= drift < 1:
             message = f"{subject} is {drift}, but must be at least 0 and less than 1"

@@ -133,7 +133,7 @@ class Read:
     """An entry of a state variable. `indices` has one process ID for each index of the variable."""
 
     variable: str
-    indices: tuple["Expression", ...]
+    indices: tuple[Expression, ...]
     domain: Domain
     old: bool = False
     span: Span | None = field(default=None, compare=False)
@@ -144,7 +144,7 @@ class Apply:
     """An application of a strict operator. `failure` is raised where the operator is undefined."""
 
     operator: str
-    arguments: tuple["Expression", ...]
+    arguments: tuple[Expression, ...]
     domain: Domain
     failure: Failure | None = field(default=None, compare=False)
     span: Span | None = field(default=None, compare=False)
@@ -155,8 +155,8 @@ class Connective:
     """A short-circuiting `and`, `or` or `implies`."""
 
     kind: OneOf["and", "or", "implies"]
-    left: "Expression"
-    right: "Expression"
+    left: Expression
+    right: Expression
     domain: Domain
     span: Span | None = field(default=None, compare=False)
 
@@ -165,9 +165,9 @@ class Connective:
 class Conditional:
     """`then` when `test` is true, else `otherwise`."""
 
-    test: "Expression"
-    then: "Expression"
-    otherwise: "Expression"
+    test: Expression
+    then: Expression
+    otherwise: Expression
     domain: Domain
     span: Span | None = field(default=None, compare=False)
 
@@ -178,8 +178,8 @@ class Quantified:
 
     kind: OneOf["forall", "exists"]
     name: str
-    over: "Expression"
-    body: "Expression"
+    over: Expression
+    body: Expression
     domain: Domain
     span: Span | None = field(default=None, compare=False)
 
@@ -194,9 +194,9 @@ class Collected:
 
     kind: OneOf["set", "list", "map", "count", "sum", "min", "max"]
     name: str
-    over: "Expression"
-    condition: "Expression | None"
-    element: "Expression | None"
+    over: Expression
+    condition: Expression | None
+    element: Expression | None
     domain: Domain
     failure: Failure | None = field(default=None, compare=False)
     span: Span | None = field(default=None, compare=False)
@@ -207,8 +207,8 @@ class Let:
     """`body` with `name` bound to `value`."""
 
     name: str
-    value: "Expression"
-    body: "Expression"
+    value: Expression
+    body: Expression
     domain: Domain
     span: Span | None = field(default=None, compare=False)
 
@@ -217,7 +217,7 @@ class Let:
 class Narrow:
     """A range check. It evaluates to `value`, or raises `failure` if that is outside `domain`."""
 
-    value: "Expression"
+    value: Expression
     domain: Domain
     failure: Failure
     span: Span | None = field(default=None, compare=False)
@@ -228,7 +228,7 @@ class Invoke:
     """A call of one of the system's definitions."""
 
     definition: str
-    arguments: tuple["Expression", ...]
+    arguments: tuple[Expression, ...]
     domain: Domain
     span: Span | None = field(default=None, compare=False)
 

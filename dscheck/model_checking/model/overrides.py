@@ -145,7 +145,7 @@ class _ConstantResolver:
             return ExactArithmetic(self.checked, definitions, self.values, self.keeps_quotients).constant(name)
         return None
 
-    def _check_range(self, name: str, value: "int | Fraction", expression: syntax.Expression) -> None:
+    def _check_range(self, name: str, value: int | Fraction, expression: syntax.Expression) -> None:
         declaration = self.checked.constants[name]
         if declaration.range is None:
             return

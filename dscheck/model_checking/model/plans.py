@@ -47,7 +47,7 @@ class Plan:
     scenario: syntax.Scenario | None = None
     awaited: frozenset[str] | None = None
 
-    def without_drift(self) -> "Plan":
+    def without_drift(self) -> Plan:
         """Return the plan at drift 0, even if the check sets a drift itself."""
         durations = self.configuration.durations
         shown = {f"clock.drift.{process}": "0" for process in durations.drift}

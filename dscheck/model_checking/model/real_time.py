@@ -134,11 +134,11 @@ class Timing:
     """
 
     durations: Durations
-    ticks: "Fraction"
+    ticks: Fraction
     keys: Message
     sources: tuple[syntax.Expression | None, ...]
     monitors: Mapping[str, str]
-    longest: "Fraction" = field(repr=False)
+    longest: Fraction = field(repr=False)
     clocks: Mapping[tuple[str, int], int] = field(default_factory=dict)
     ignored_drift: tuple[str, ...] = ()
     targets: Mapping[Value, int] = field(default_factory=dict, repr=False)

@@ -338,10 +338,10 @@ class Instance:
     lasting: bool = False
     formula: Formula | None = None
     arguments: tuple[Literal, ...] = ()
-    written: "Instance | None" = field(default=None, compare=False, repr=False)
+    written: Instance | None = field(default=None, compare=False, repr=False)
 
     @property
-    def as_written(self) -> "Instance":
+    def as_written(self) -> Instance:
         """The instance that reports describe. A run that violates this one violates that too."""
         return self.written or self
 
@@ -366,7 +366,7 @@ class Refinement:
     The value of an array is a map from process IDs. `stutters` is the step formula that the tuple does not change.
     """
 
-    abstract: "System"
+    abstract: System
     mapping: Expression
     stutters: Expression
 
@@ -469,8 +469,8 @@ class Assumption:
 class LoweringInput(NamedTuple):
     """A spec and the settings of one check."""
 
-    checked: "CheckedSpec"
-    configuration: "Configuration"
+    checked: CheckedSpec
+    configuration: Configuration
 
 
 @record
@@ -547,7 +547,7 @@ class System:
     timing: Timing | None = None
     lowered_from: LoweringInput | None = field(default=None, compare=False, repr=False)
 
-    def without_symmetry(self) -> "System":
+    def without_symmetry(self) -> System:
         """Return the system for a change that may single out processes."""
         return replace(self, symmetric=frozenset(), rings=frozenset(), sorted_starts={}, lowered_from=None)
 
@@ -585,7 +585,7 @@ class System:
         """The heads of its quorum handlers."""
         return tuple({rule.quorum.span: rule.quorum for rule in self.rules if rule.quorum}.values())
 
-    def without_checking(self, decided: Container[str]) -> "System":
+    def without_checking(self, decided: Container[str]) -> System:
         """Remove the instances of these liveness properties. They then hold in a search, which still finds vacuity."""
         properties = (replace(prop, instances=()) if prop.name in decided else prop for prop in self.properties)
         return replace(self, properties=tuple(properties))

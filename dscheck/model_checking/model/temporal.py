@@ -29,7 +29,7 @@ class Compound:
     """
 
     operator: Operator
-    operands: tuple["Formula", ...]
+    operands: tuple[Formula, ...]
     text: str = ""
     bindings: tuple[str, ...] = ()
     premise: str = ""

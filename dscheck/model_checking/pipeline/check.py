@@ -310,7 +310,7 @@ def _compare_with_expectation(
     return replace(result, routine_notes=(*routine_notes, *asymmetries))
 
 
-def _with_chances(check: RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:
+def _with_chances(check: RunningCheck, result: CheckResult, recorder: ChoiceRecorder | None) -> CheckResult:
     """Compute the probabilities and means of the spec, on the graph of `recorder` if the search has recorded one."""
     if not any(syntax.described(prop).method is Method.PROBABILITIES for prop in check.checked.properties.values()):
         return result

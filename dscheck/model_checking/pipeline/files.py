@@ -55,7 +55,7 @@ def check_paths(
     return replace(report, skipped=skipped)
 
 
-def _is_valid_rule_file(source: "SpecOrError") -> TypeGuard[SourceFile]:
+def _is_valid_rule_file(source: SpecOrError) -> TypeGuard[SourceFile]:
     return isinstance(source, SourceFile) and is_rule_file(source.text) and not rule_errors(source)
 
 
@@ -95,8 +95,8 @@ def resume(path: Path, options: CheckOptions, *, observer: Observer = quiet) -> 
 
 
 def _checkpoints(
-    inputs: "Sequence[SpecOrError]", options: CheckOptions, skipped: Sequence[str]
-) -> "AbstractContextManager[CheckpointFolder | None]":
+    inputs: Sequence[SpecOrError], options: CheckOptions, skipped: Sequence[str]
+) -> AbstractContextManager[CheckpointFolder | None]:
     if options.native.checkpoint is None:
         return nullcontext()
     from dscheck.model_checking.engines.checkpoints import command_of, new_folder
@@ -105,10 +105,10 @@ def _checkpoints(
 
 
 def _check_sources(
-    inputs: "Iterable[SpecOrError]",
+    inputs: Iterable[SpecOrError],
     options: CheckOptions,
     observer: Observer,
-    folder: "CheckpointFolder | None",
+    folder: CheckpointFolder | None,
     *,
     blocks_only: bool = False,
     may_fork: bool = False,

@@ -127,7 +127,7 @@ class HistoryLane:
         return False
 
     @cached_property
-    def _problem(self) -> "Problem | Refused":
+    def _problem(self) -> Problem | Refused:
         from dscheck.model_checking.engines.sat_proofs.applicability import problem_of
 
         if self._check.limits.max_depth is not None:
@@ -179,7 +179,7 @@ class HistoryLane:
         self._process = ProofProcess(problem, awaited, self._budget())
         self._process.start()
 
-    def _budget(self) -> "Budget":
+    def _budget(self) -> Budget:
         from dscheck.model_checking.engines.sat_proofs.worker import Budget
 
         memory = memory_limit(self._request.limits.max_memory)
@@ -192,7 +192,7 @@ class HistoryLane:
         has_spare_core = cores >= _MANY_CORES or (self._check.options.native.workers or cores) < cores
         return 1.0 if has_spare_core or self._is_favoured else HISTORY_SHARE
 
-    def _decides_check(self, process: "ProofProcess") -> bool:
+    def _decides_check(self, process: ProofProcess) -> bool:
         from dscheck.model_checking.engines.sat_proofs.outcomes import is_sufficient
         from dscheck.model_checking.engines.sat_proofs.proof import Proved, Refuted
 

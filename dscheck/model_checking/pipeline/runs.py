@@ -36,7 +36,7 @@ class CheckRuns:
         self._check = check
 
     @cached_property
-    def _shrinker(self) -> "Shrinker":
+    def _shrinker(self) -> Shrinker:
         from dscheck.model_checking.explanations.shortening import Shrinker
 
         return Shrinker(constrained(self._check.system))

@@ -89,7 +89,7 @@ class Coverage:
     def __bool__(self) -> bool:
         return bool(self.rules or self.branches or self.premises or self.goals)
 
-    def union(self, other: "Coverage") -> "Coverage":
+    def union(self, other: Coverage) -> Coverage:
         """Return what either has."""
         return Coverage(
             self.rules | other.rules,
@@ -98,7 +98,7 @@ class Coverage:
             self.goals | other.goals,
         )
 
-    def without(self, other: "Coverage") -> "Coverage":
+    def without(self, other: Coverage) -> Coverage:
         """Return what `other` lacks."""
         return Coverage(
             self.rules - other.rules,

@@ -58,11 +58,11 @@ class EvaluationScope:
     old: State
     bindings: Mapping[str, Value] = field(default_factory=dict)
 
-    def bind(self, name: str, value: Value) -> "EvaluationScope":
+    def bind(self, name: str, value: Value) -> EvaluationScope:
         """Return this scope with an additional binding."""
         return EvaluationScope(self.system, self.layout, self.state, self.old, {**self.bindings, name: value})
 
-    def at(self, state: State) -> "EvaluationScope":
+    def at(self, state: State) -> EvaluationScope:
         """Return this scope with a different current state."""
         return EvaluationScope(self.system, self.layout, state, self.old, self.bindings)
 

@@ -135,7 +135,7 @@ class _Path:
     timing: tuple[Value, ...] = ()
     limit: _PathLimit | None = None
 
-    def at(self, state: State) -> "_Path":
+    def at(self, state: State) -> _Path:
         """Return this path with a new state."""
         return _Path(state, self.choices, self.counts, self.notes, self.branches, self.failed, self.timing, self.limit)
 

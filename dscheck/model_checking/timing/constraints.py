@@ -36,7 +36,7 @@ class Constraint:
 
     line: syntax.TimingLine
     formula: Formula
-    unordered: "UnorderedReadings | None" = None
+    unordered: UnorderedReadings | None = None
 
 
 @record

@@ -26,14 +26,14 @@ class Atom:
 class All:
     """A conjunction."""
 
-    parts: tuple["Formula", ...]
+    parts: tuple[Formula, ...]
 
 
 @record
 class Either:
     """A disjunction."""
 
-    parts: tuple["Formula", ...]
+    parts: tuple[Formula, ...]
 
 
 Formula = Atom | All | Either

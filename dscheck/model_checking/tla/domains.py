@@ -46,21 +46,21 @@ class Timestamp:
 class Optional:
     """A value or `None`."""
 
-    element: "Domain"
+    element: Domain
 
 
 @record
 class Set:
     """A finite set."""
 
-    element: "Domain"
+    element: Domain
 
 
 @record
 class List:
     """A sequence of at most `capacity` elements; None if no bound is known."""
 
-    element: "Domain"
+    element: Domain
     capacity: str | None
 
 
@@ -68,22 +68,22 @@ class List:
 class Map:
     """A function whose keys are a subset of `element`."""
 
-    element: "Domain"
-    value: "Domain"
+    element: Domain
+    value: Domain
 
 
 @record
 class Record:
     """A record. Its fields are checked when it is built."""
 
-    fields: tuple[tuple[str, "Domain"], ...]
+    fields: tuple[tuple[str, Domain], ...]
 
 
 @record
 class Tuple:
     """A tuple, which is a sequence of a fixed length."""
 
-    items: tuple["Domain", ...]
+    items: tuple[Domain, ...]
 
 
 Domain = Nothing | Unknown | Finite | Range | Timestamp | Optional | Set | List | Map | Record | Tuple

@@ -67,7 +67,7 @@ class Export:
     notes: tuple[str, ...]
     other_encoding: str
     interface: Interface
-    abstract: tuple["Export", ...]
+    abstract: tuple[Export, ...]
     is_timed: bool = False
 
     def write(self, directory: Path) -> Path:

@@ -48,8 +48,8 @@ class Fork:
     """A conditional."""
 
     condition: str
-    then: "Flow"
-    otherwise: "Flow"
+    then: Flow
+    otherwise: Flow
 
 
 Instruction = Let | Guard | Choice | Hazard
@@ -63,7 +63,7 @@ class Flow:
     end: Leaf | Fork | None
 
     @staticmethod
-    def of(scope: ExportScope, *instructions: Instruction) -> "Flow":
+    def of(scope: ExportScope, *instructions: Instruction) -> Flow:
         """Return the path through the hazards recorded in `scope`, and then through `instructions`."""
         return Flow((*scope.hazards, *instructions), Leaf(scope.assuming()))
 
@@ -81,7 +81,7 @@ class Flow:
         is_here = any(isinstance(instruction, kind) for instruction in self.instructions)
         return is_here or any(branch.contains(kind) for branch in branches)
 
-    def graft(self, replacement: Callable[[Leaf], "Flow"]) -> "Flow":
+    def graft(self, replacement: Callable[[Leaf], Flow]) -> Flow:
         """Replace every leaf by a tree."""
         match self.end:
             case Leaf():
@@ -92,7 +92,7 @@ class Flow:
             case None:
                 return self
 
-    def then(self, continuation: Callable[[ExportScope], "Flow"]) -> "Flow":
+    def then(self, continuation: Callable[[ExportScope], Flow]) -> Flow:
         """Continue every path that has not returned."""
         return self.graft(lambda leaf: Flow((), leaf) if leaf.returned else continuation(leaf.scope.assuming()))
 

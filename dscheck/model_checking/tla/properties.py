@@ -67,7 +67,7 @@ class _Bound:
     binders: tuple[tuple[str, str], ...] = ()
     applies: str = tla.TRUE
 
-    def extended(self, binders: tuple[syntax.Binder, ...]) -> "_Bound":
+    def extended(self, binders: tuple[syntax.Binder, ...]) -> _Bound:
         """Return these variables and further ones."""
         scope, pairs, applies = self.scope, self.binders, self.applies
         for binder in binders:

@@ -29,8 +29,8 @@ class Value:
 
     text: str
     domain: Domain = domains.UNKNOWN
-    argument: "tuple[ExportScope, syntax.Expression] | None" = None
-    origin: "tuple[ExportScope, syntax.Expression] | None" = None
+    argument: tuple[ExportScope, syntax.Expression] | None = None
+    origin: tuple[ExportScope, syntax.Expression] | None = None
     key: str = ""
 
 
@@ -96,7 +96,7 @@ class ExportScope:
     is_idle: bool = False
 
     @staticmethod
-    def top(context: Context, role: str = "") -> "ExportScope":
+    def top(context: Context, role: str = "") -> ExportScope:
         """Return the scope at the start of a declaration."""
         return ExportScope(context, context.spec.tables, role)
 
@@ -109,7 +109,7 @@ class ExportScope:
         """Return the current value of a variable or of an entry `x[self]`."""
         return f"{key}'" if self.primed and key not in self.store else read(self.store, key)
 
-    def write(self, key: str, value: str) -> "ExportScope":
+    def write(self, key: str, value: str) -> ExportScope:
         """Return the scope after an assignment."""
         return replace(self, store={**self.store, key: value})
 
@@ -122,23 +122,23 @@ class ExportScope:
         """Return a name for a variable that is bound here, around `texts`."""
         return self.context.document.local(stem, self.names_in_use(*texts))
 
-    def bind(self, name: str, value: Value) -> "ExportScope":
+    def bind(self, name: str, value: Value) -> ExportScope:
         """Return the scope in which a name of the spec stands for `value`."""
         return replace(self.reserving(value.text), locals={**self.locals, name: value})
 
-    def with_origin(self, name: str, scope: "ExportScope", node: syntax.Expression) -> "ExportScope":
+    def with_origin(self, name: str, scope: ExportScope, node: syntax.Expression) -> ExportScope:
         """Return the scope in which a bound name is known to come from `node`, as evaluated in `scope`."""
         return replace(self, locals={**self.locals, name: replace(self.locals[name], origin=(scope, node))})
 
-    def reserving(self, text: str) -> "ExportScope":
+    def reserving(self, text: str) -> ExportScope:
         """Return the scope in which no variable may be bound with a name that occurs in `text`."""
         return replace(self, bound=self.bound.union(tla.names_in(text)))
 
-    def assuming(self, condition: str = tla.TRUE) -> "ExportScope":
+    def assuming(self, condition: str = tla.TRUE) -> ExportScope:
         """Return a nested scope, with hazards of its own, that is only evaluated if `condition` is true."""
         return replace(self, facts=self.facts.union(tla.operands(condition, tla.AND)), hazards=[])
 
-    def adopt(self, nested: "ExportScope", condition: str) -> None:
+    def adopt(self, nested: ExportScope, condition: str) -> None:
         """Take over the hazards of `self.assuming(condition)`."""
         if nested.hazards:
             self.add(Hazard(tla.conjunction(condition, fails(nested.hazards)), failure_kinds(nested.hazards)))

@@ -33,7 +33,7 @@ class ExportedStep:
     torn: str
     is_deterministic: bool
     sends_kept: bool
-    forging: "ExportedStep | None" = None
+    forging: ExportedStep | None = None
 
     def either(self, *arguments: str) -> str:
         """Return the disjunction of the action and its torn variant."""

@@ -65,7 +65,7 @@ class Tlc:
     jar: Path
 
     @staticmethod
-    def find() -> "Tlc":
+    def find() -> Tlc:
         """Locate TLC through `TLA2TOOLS_JAR`, and Java through `JAVA_HOME` or the `PATH`.
 
         Raises:

@@ -33,7 +33,7 @@ class BlockConstants:
     values: Numbers = field(default_factory=dict)
     unrounded: Numbers = field(default_factory=dict)
 
-    def read_by(self, block: Block) -> "BlockConstants":
+    def read_by(self, block: Block) -> BlockConstants:
         """Return only those that a block names."""
         named = {node.name for node in walk(block) if isinstance(node, syntax.Name)}
         values = {name: value for name, value in self.values.items() if name in named}

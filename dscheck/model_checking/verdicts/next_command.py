@@ -50,7 +50,7 @@ class NextCommands:
     rerun: str
     is_drift_free: bool = False
 
-    def without_drift(self) -> "NextCommands":
+    def without_drift(self) -> NextCommands:
         """Return the commands for the runs at drift 0."""
         return replace(self, plan=self.plan.without_drift(), is_drift_free=True)
 

@@ -54,12 +54,12 @@ class RunningCheck:
         """Return the limits, less the time that the check has used."""
         return self.limits.after(time.monotonic() - self.start_time)
 
-    def limited_to(self, max_states: int) -> "RunningCheck":
+    def limited_to(self, max_states: int) -> RunningCheck:
         """Return the check whose searches store at most this many states."""
         limits = replace(self.limits, max_states=min(max_states, self.limits.max_states or max_states))
         return replace(self, limits=limits)
 
-    def for_purpose(self, purpose: str) -> "RunningCheck":
+    def for_purpose(self, purpose: str) -> RunningCheck:
         """Return the check whose searches are listed under this purpose."""
         return replace(self, log=self.log and self.log.about(purpose))
 

@@ -21,7 +21,7 @@ _OF_FULL = 1.05
 
 def text_width(text: str, size: float) -> float:
     """Estimate the width of one line in pixels, for a font of `size` pixels."""
-    return round(size * fsum(map(_width, printable(text))), 1)  # `sum` rounds differently since Python 3.12.
+    return round(size * fsum(map(_width, printable(text))), 1)
 
 
 def _width(character: str) -> float:

@@ -19,12 +19,12 @@ class SavedError(UserError):
     """A saved report cannot be read."""
 
 
-def report_as_json(report: "Report | TraceReport | SweepReport | RunReport | SurvivalReport") -> str:
+def report_as_json(report: Report | TraceReport | SweepReport | RunReport | SurvivalReport) -> str:
     """Serialize a report as indented ASCII JSON with a final newline. Times are rounded to microseconds."""
     return json.dumps(to_json(report), indent=2) + "\n"
 
 
-def report_from_json(text: str, name: str) -> "Report | TraceReport":
+def report_from_json(text: str, name: str) -> Report | TraceReport:
     """Parse a JSON report. `name` identifies the file in error messages.
 
     Raises:

@@ -38,7 +38,7 @@ class Qualifier:
     line: int = 0
     detail: str = ""
 
-    def abridged(self) -> "Qualifier":
+    def abridged(self) -> Qualifier:
         """Return the qualifier without the detail of a remark, which only the verbose report prints."""
         if self.key == "remark" and self.detail:
             return Qualifier(self.key, f"{self.text} (see -v)", self.line)
@@ -67,7 +67,7 @@ def caveats_in_file(file: FileResult, result: CheckResult | BlockResult) -> Iter
     yield from (f"warning: {diagnostic.message}" for diagnostic in file.diagnostics)
 
 
-def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
+def caveats_of_passes(report: Report | TraceReport) -> list[Caveat]:
     """Return the caveats of the met checks and blocks, or of the accepted traces. Each text appears once."""
     if isinstance(report, Report):
         of_results = merge_equal(
@@ -89,7 +89,7 @@ def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
     return merge_equal((*warnings, *assumptions))
 
 
-def warnings_of_trace(trace: "TraceResult") -> Iterator[Caveat]:
+def warnings_of_trace(trace: TraceResult) -> Iterator[Caveat]:
     """Yield what the accepting checks of a trace could not have seen, and how to check it."""
     checks: dict[Omission, list[str]] = {}
     for finding in trace.findings:
@@ -114,7 +114,7 @@ def merge_equal(entries: Iterable[Caveat]) -> list[Caveat]:
     ]
 
 
-def notes_on_files(report: "Report | TraceReport") -> tuple[str, ...]:
+def notes_on_files(report: Report | TraceReport) -> tuple[str, ...]:
     """Say why the files of a report were not merged, and which ones were skipped."""
     if isinstance(report, Report):
         files = counted(len(report.skipped), "file")
@@ -125,6 +125,6 @@ def notes_on_files(report: "Report | TraceReport") -> tuple[str, ...]:
     return (*apart, *skipped_files_notes(report.skipped))
 
 
-def separate_runs_note(report: "TraceReport") -> str:
+def separate_runs_note(report: TraceReport) -> str:
     """Say why the files of a report were not merged."""
     return f"Each file was checked as a separate run, since {report.apart}. Use --merge to combine them."

@@ -126,7 +126,7 @@ class _TiedTimer(asyncio.TimerHandle):
     """A timer that was moved behind another one with its deadline. The program still sees that deadline."""
 
     __slots__ = ()
-    _loop: "SteppedLoop"
+    _loop: SteppedLoop
     _when: float
 
     def when(self) -> float:

@@ -235,7 +235,8 @@ class _Exploration:
             run = divergence.second
         if not run.passed and run.digest == digest:
             self._require_pass(run, "replayed exactly")
-        self._require_pass(run, "the replay differs from the saved run: the code or PYTHONHASHSEED has changed")
+        changed = "the code, the version of Python or PYTHONHASHSEED has changed"
+        self._require_pass(run, f"the replay differs from the saved run: {changed}")
         warnings.warn("the saved schedule does not fail, so the whole search is run", stacklevel=3)
 
     def search(self, seed: int, bound: int, samples: int) -> Summary:

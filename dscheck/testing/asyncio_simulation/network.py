@@ -75,7 +75,7 @@ class Packet:
     kind: PacketKind
     source: Host
     target: Host
-    deliver: Callable[["Packet"], None]
+    deliver: Callable[[Packet], None]
     data: bytes
     lane: object
     messages: tuple[str, ...]

@@ -114,7 +114,7 @@ class SocketTable:
         type: int = socket.SOCK_STREAM,  # noqa: A002 - the signature is that of `socket.socket`
         proto: int = 0,
         fileno: int | None = None,
-    ) -> "Socket":
+    ) -> Socket:
         """Create a socket."""
         if fileno is not None or family != socket.AF_INET or type not in PROTOCOLS or proto not in (0, PROTOCOLS[type]):
             escape("a socket other than TCP or UDP over IPv4")
@@ -287,7 +287,7 @@ class Socket:
         self._ip = ip
         self._host.ports[self.type, port] = self
 
-    def _can_share_port(self, ip: str, other: "Socket") -> bool:
+    def _can_share_port(self, ip: str, other: Socket) -> bool:
         """Return whether Linux would bind this socket to the address `ip` and the port of another one."""
         if ip != other._ip and ANY_ADDRESS not in (ip, other._ip):
             return True
@@ -539,7 +539,7 @@ class StreamSocket(Socket):
         self._listening = True
         self._table.log.traffic |= {"listen", f"listen {self._host.name}"}
 
-    def accept(self) -> tuple["StreamSocket", Address]:
+    def accept(self) -> tuple[StreamSocket, Address]:
         self._require_open()
         if not self._listening:
             raise os_error(errno.EINVAL)

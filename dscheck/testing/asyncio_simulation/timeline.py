@@ -54,7 +54,7 @@ class _Line:
     reply: str = ""
     notes: tuple[str, ...] = ()
     remark: str = ""
-    send: "_Line | None" = None
+    send: _Line | None = None
 
     @property
     def shape(self) -> tuple[str, str]:

@@ -8,7 +8,7 @@ import pytest
 if TYPE_CHECKING:
     from dscheck.testing.pytest_support.result_cache import ResultCache
 
-RESULT_CACHE: "pytest.StashKey[ResultCache | None]" = pytest.StashKey()
+RESULT_CACHE: pytest.StashKey[ResultCache | None] = pytest.StashKey()
 ASSUMPTION = "dscheck_assumption"  # The name of an item's property, which appears once per assumption.
 
 

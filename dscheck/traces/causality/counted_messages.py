@@ -33,13 +33,13 @@ class Members(NamedTuple):
     events: Numbers
 
     @staticmethod
-    def in_order(trace: Trace, *parts: tuple[Numbers, Numbers]) -> "Members":
+    def in_order(trace: Trace, *parts: tuple[Numbers, Numbers]) -> Members:
         """Join and sort pairs of channels and events."""
         channels, events = map(np.concatenate, zip(*parts, strict=True))
         order = np.argsort(channels.astype(np.int64) * len(trace.events) + columns_of(trace).row[events])
         return Members(channels[order], events[order])
 
-    def where(self, kept: Marks) -> "Members":
+    def where(self, kept: Marks) -> Members:
         """Select some members."""
         return Members(self.channels[kept], self.events[kept])
 
@@ -87,11 +87,11 @@ class Channels:
         """Whether the name of each channel is an id, which pairs one send with one receive."""
         return np.asarray((self.names != UNNAMED) & (self.sent == 1) & (self.received == 1))
 
-    def with_receives(self, kept: Marks) -> "Channels":
+    def with_receives(self, kept: Marks) -> Channels:
         """Select some members of `receives`."""
         return self if kept.all() else replace(self, receives=self.receives.where(kept))
 
-    def only(self, kept: Marks) -> "Channels":
+    def only(self, kept: Marks) -> Channels:
         """Leave the receives in some channels only. All keep their numbers."""
         return self.with_receives(kept[self.receives.channels])
 

@@ -159,7 +159,7 @@ def causal_fault(order: HappensBefore, messages: SendOf, last_copies: SendOf | N
 
 
 def _overtaken(
-    columns: Columns, kind: str, first: tuple["np.int64", "np.int64"], second: tuple["np.int64", "np.int64"]
+    columns: Columns, kind: str, first: tuple[np.int64, np.int64], second: tuple[np.int64, np.int64]
 ) -> Fault:
     """Report that the second message was sent after the first but received before it."""
     sent, got = (columns.event(int(row)) for row in first)

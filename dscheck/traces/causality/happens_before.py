@@ -245,7 +245,7 @@ def message_cycle(columns: Columns, edges: SendOf) -> NoOrder | None:
     return graph if isinstance(graph, NoOrder) else None
 
 
-def _graph_with(order: HappensBefore, edges: SendOf) -> "_DeliveryGraph | NoOrder | None":
+def _graph_with(order: HappensBefore, edges: SendOf) -> _DeliveryGraph | NoOrder | None:
     """Build the graph of an order and some messages, unless it is cyclic. Return None if the order implies them all."""
     columns = order.columns
     is_new = ~order.before_all(edges.sends, edges.deliveries)
@@ -263,7 +263,7 @@ def _graph_with(order: HappensBefore, edges: SendOf) -> "_DeliveryGraph | NoOrde
     return NoOrder("its messages form a cycle: some event would have to happen before itself", cycle)
 
 
-def _propagate_clocks(columns: Columns, graph: "_DeliveryGraph") -> Numbers | NoOrder:
+def _propagate_clocks(columns: Columns, graph: _DeliveryGraph) -> Numbers | NoOrder:
     """Compute the clock matrix by propagating clocks through the deliveries in topological order."""
     count = len(columns.index)
     width = len(columns.nodes)

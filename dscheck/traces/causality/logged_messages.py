@@ -141,7 +141,7 @@ class Messages:
         is_id = is_shared & (askers == 1) & (channels.received == foreign)
         return replace(channels, sends=sends.where(~(is_own & is_id[sends.channels])))
 
-    def without_receives(self, omitted: Marks) -> "Messages":
+    def without_receives(self, omitted: Marks) -> Messages:
         """Return these messages, but with some receives in no channel."""
         rest = copy(self)
         rest.channels = self.channels.with_receives(~omitted[self.channels.receives.events])

@@ -30,11 +30,11 @@ class Intervals:
         """Return, elementwise, whether the interval of a row ends before that of another begins."""
         return self.latest[rows] < self.earliest[later]
 
-    def narrowed(self, order: HappensBefore) -> "Intervals":
+    def narrowed(self, order: HappensBefore) -> Intervals:
         """Bound each event by its causes and effects too. An interval becomes empty if they contradict it."""
         return Intervals(order.greatest_in_past(self.earliest), order.least_in_future(self.latest))
 
-    def reconciled(self, narrowed: "Intervals") -> "Intervals":
+    def reconciled(self, narrowed: Intervals) -> Intervals:
         """Widen the intervals that a cause or an effect contradicts, so that narrowing the result leaves none empty.
 
         Each interval then ends no earlier than the original interval of any cause begins.

@@ -137,7 +137,7 @@ def _with_entries(trace: Trace, faults: Faults) -> Marks:
     return has_value
 
 
-def logs_of(trace: Trace, faults: Faults) -> list["ReplicatedLog"]:
+def logs_of(trace: Trace, faults: Faults) -> list[ReplicatedLog]:
     """Collect the entries by group.
 
     Raises:
@@ -155,7 +155,7 @@ def logs_of(trace: Trace, faults: Faults) -> list["ReplicatedLog"]:
 class Lane(Sequence[Applied]):
     """Consecutive applications of one node."""
 
-    def __init__(self, log: "ReplicatedLog", rows: range) -> None:
+    def __init__(self, log: ReplicatedLog, rows: range) -> None:
         self._log = log
         self.rows = rows
 
@@ -165,8 +165,8 @@ class Lane(Sequence[Applied]):
     @overload
     def __getitem__(self, at: int) -> Applied: ...
     @overload
-    def __getitem__(self, at: slice) -> "Lane": ...
-    def __getitem__(self, at: int | slice) -> "Applied | Lane":
+    def __getitem__(self, at: slice) -> Lane: ...
+    def __getitem__(self, at: int | slice) -> Applied | Lane:
         return Lane(self._log, self.rows[at]) if isinstance(at, slice) else self._log.applied(self.rows[at])
 
     @property
@@ -289,7 +289,7 @@ class ReplicatedLog:
                 named[node if len(bounds) == 2 else f"{node} (life {number})"] = Lane(self, range(start, stop))
         return named
 
-    def without_copies(self) -> "ReplicatedLog | None":
+    def without_copies(self) -> ReplicatedLog | None:
         """Omit the lines that a node repeats with their timestamp, as two handlers of a logger do, if there are any."""
         times = packed(self._columns.trace.events).numbers("time")[self.events]
         moments = np.unique(times, return_inverse=True)[1]

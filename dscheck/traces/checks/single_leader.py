@@ -121,7 +121,7 @@ def _unless_one_cluster(apart: Exclusion, together: Exclusion) -> Exclusion:
     )
 
 
-def _unless_ended_by(role: str, overlap: Exclusion, with_all_roles: "_Checker", roles: Iterable[str]) -> Exclusion:
+def _unless_ended_by(role: str, overlap: Exclusion, with_all_roles: _Checker, roles: Iterable[str]) -> Exclusion:
     """Name the option that lets an unrelated role end a leadership. Doubt an overlap if no other role ever ends one."""
     if with_all_roles.result().outcome is not TraceOutcome.ACCEPTED:
         return overlap
@@ -131,7 +131,7 @@ def _unless_ended_by(role: str, overlap: Exclusion, with_all_roles: "_Checker", 
     return replace(overlap, reason=f"{overlap.reason}\n{remedy}")
 
 
-def _role_omissions(roles: Sequence[str], checker: "_Checker") -> Iterator[Omission]:
+def _role_omissions(roles: Sequence[str], checker: _Checker) -> Iterator[Omission]:
     if unclear := list(checker.roles.unclear):
         role = shell_command([unclear[0].strip()])
         yield Omission(

@@ -139,8 +139,8 @@ class OperationTable(Sequence[Operation]):
     @overload
     def __getitem__(self, index: int) -> Operation: ...
     @overload
-    def __getitem__(self, index: slice) -> "OperationTable": ...
-    def __getitem__(self, index: int | slice) -> "Operation | OperationTable":
+    def __getitem__(self, index: slice) -> OperationTable: ...
+    def __getitem__(self, index: int | slice) -> Operation | OperationTable:
         if isinstance(index, slice):
             return self.select(index)
         return next(self._build([self.calls.item(index)], [self.ends.item(index)]))
@@ -148,11 +148,11 @@ class OperationTable(Sequence[Operation]):
     def __iter__(self) -> Iterator[Operation]:
         return self._build(self.calls.data, self.ends.data)
 
-    def select(self, chosen: Numbers | Marks | slice) -> "OperationTable":
+    def select(self, chosen: Numbers | Marks | slice) -> OperationTable:
         """Return the operations at some indices, or under a mask."""
         return OperationTable(self.events, self.calls[chosen], self.ends[chosen], self.outcomes[chosen], self._build)
 
-    def changed(self, change: Callable[[Operation], Operation]) -> "OperationTable":
+    def changed(self, change: Callable[[Operation], Operation]) -> OperationTable:
         """Return the table with a change to the contents of each operation.
 
         Groups are formed from the recorded columns, so the change must depend on nothing but the contents.
@@ -163,12 +163,12 @@ class OperationTable(Sequence[Operation]):
         )
 
     @cached_property
-    def effective(self) -> "OperationTable":
+    def effective(self) -> OperationTable:
         """The operations that may have taken effect: the successful and the indeterminate ones."""
         return self.select(self.outcomes != FAILED)
 
     @cached_property
-    def failed(self) -> "OperationTable":
+    def failed(self) -> OperationTable:
         """The operations that certainly had no effect."""
         return self.select(self.outcomes == FAILED)
 

@@ -67,7 +67,7 @@ class Replays(NamedTuple):
         keeps_times: the file cannot be read without the times of its replays.
     """
 
-    by_line: "array[int]"
+    by_line: array[int]
     prefixes: dict[int, str]
     keeps_times: bool
 

@@ -23,21 +23,21 @@ class Holds(NamedTuple):
     start: Numbers
     end: Numbers
 
-    def selected(self, rows: Numbers | Marks) -> "Holds":
+    def selected(self, rows: Numbers | Marks) -> Holds:
         """Return some sections, given as positions or a mask."""
         return Holds(*(column[rows] for column in self))
 
-    def without(self, locks: Numbers) -> "Holds":
+    def without(self, locks: Numbers) -> Holds:
         """Return the sections of the other locks."""
         return self.selected(~np.isin(self.lock, locks))
 
-    def neighbours(self, ranks: Numbers) -> tuple["Holds", "Holds"]:
+    def neighbours(self, ranks: Numbers) -> tuple[Holds, Holds]:
         """Sort the sections of each lock by a rank for each. Return those that have a successor, and these."""
         order = np.lexsort((ranks, self.lock))
         has_next = np.diff(self.lock[order]) == 0
         return self.selected(order[:-1][has_next]), self.selected(order[1:][has_next])
 
-    def contended(self) -> "Holds":
+    def contended(self) -> Holds:
         """Return the sections of the locks that several nodes hold."""
         first, second = self.neighbours(self.node)
         return self.selected(np.isin(self.lock, first.lock[first.node != second.node]))

@@ -83,7 +83,7 @@ def _has_same_id(line: Line, other: Line) -> bool:
     return line.process == other.process and line.process not in ("", _ID_IN_CONTAINER)
 
 
-def killed_processes(trace: Trace, output: NodeOutput) -> dict[str, "KilledProcesses"]:
+def killed_processes(trace: Trace, output: NodeOutput) -> dict[str, KilledProcesses]:
     """Read what each node with a crash prints from its first crash on."""
     of_node = events_of_crashed_nodes(trace)
     other_logs = {node: _other_logs(trace, own, output) for node, own in of_node.items()}

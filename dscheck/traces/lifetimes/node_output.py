@@ -116,11 +116,11 @@ class NodeOutput:
         self._has_one_writer = False
 
     @cached_property
-    def already_read(self) -> "NodeOutput":
+    def already_read(self) -> NodeOutput:
         """The lines that need no further reading. Of a long log, those include the first ones and all events."""
         return NodeOutput(self._trace, self._files, self._read, self._times, {})
 
-    def after(self, events: Sequence[Event]) -> "NodeOutput":
+    def after(self, events: Sequence[Event]) -> NodeOutput:
         """Return an output that has all lines which the node of each event prints after it, and may lack others.
 
         That spares parsing most of a long log.

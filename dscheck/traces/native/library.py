@@ -8,7 +8,7 @@ if TYPE_CHECKING:
 
 
 @cache
-def native_library() -> "ctypes.CDLL | None":
+def native_library() -> ctypes.CDLL | None:
     """Return the runtime, compiling it if necessary, or None if that is not possible on this machine."""
     from dscheck.runtime.errors import CompilerProblem
     from dscheck.runtime.loading import load_runtime

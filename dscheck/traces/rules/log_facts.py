@@ -52,7 +52,7 @@ class LogFacts:
     shared_outputs: Mapping[tuple[str, str], str]
     has_text_log: bool
     occurs_in_log: Callable[[str], bool]
-    similar_lines: "SimilarLines"
+    similar_lines: SimilarLines
 
     def lacks_unit(self, trace: Trace) -> bool:
         """Return whether the timestamps are numbers of an unknown unit."""

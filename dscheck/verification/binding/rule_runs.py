@@ -62,7 +62,7 @@ _ONLY_WORDS = RuleFile("--word", (), frozenset(), {}, {})
 _ONLY_RULES = detail("Only the rules are checked; --checks and --spec add other checks.")
 
 
-def rule_run_for(sources: Sequence[str | Trace], options: VerifyOptions) -> "RuleRun":
+def rule_run_for(sources: Sequence[str | Trace], options: VerifyOptions) -> RuleRun:
     """Read the rule file that the options name, if any, with what `--word` and `--field` declare.
 
     Raises:
@@ -106,7 +106,7 @@ def _rule_file(sources: Sequence[str | Trace], options: VerifyOptions) -> RuleFi
     return rules
 
 
-def _sample_of(sources: Sequence[str | Trace], options: VerifyOptions, templates: Sequence[Template]) -> "Sample":
+def _sample_of(sources: Sequence[str | Trace], options: VerifyOptions, templates: Sequence[Template]) -> Sample:
     from dscheck.traces.logs.sentences.lines import Sample, form_of, sample_of
 
     forms = {file: form for file in sources if isinstance(file, str) and (form := form_of(file, options.format))}
@@ -116,7 +116,7 @@ def _sample_of(sources: Sequence[str | Trace], options: VerifyOptions, templates
     return Sample([], is_whole=True)
 
 
-def templates_of_run(rules: "RuleRun | None", options: VerifyOptions, *, has_trace: bool) -> tuple[Template, ...]:
+def templates_of_run(rules: RuleRun | None, options: VerifyOptions, *, has_trace: bool) -> tuple[Template, ...]:
     """Return the templates of the events in the output of a program that `dscheck run` starts.
 
     Args:
@@ -215,7 +215,7 @@ def actions_of_spec(options: VerifyOptions) -> list[str]:
     return [name for process in spec.processes.values() for name in process.actions] if spec else []
 
 
-def _checked_spec(path: str) -> "CheckedSpec | None":
+def _checked_spec(path: str) -> CheckedSpec | None:
     from dscheck.language.analysis import read_spec
 
     try:
@@ -229,7 +229,7 @@ def asks_for_other_checks(options: VerifyOptions) -> bool:
     return any(map(options.is_set, _OF_OTHER_CHECKS))
 
 
-def has_separate_checks(rules: "RuleRun", options: VerifyOptions) -> bool:
+def has_separate_checks(rules: RuleRun, options: VerifyOptions) -> bool:
     """Return whether the checks read the log as if there were no rule file, with templates and recognition."""
     asks_for_clocks = options.ticks is not None and allows_recognition(replace(options, rules=None))
     has_checked_fields = not options.fields.keys() <= {"node", "ts"}
@@ -303,7 +303,7 @@ class RuleRun:
         self,
         rules: RuleFile,
         options: VerifyOptions,
-        sample: Callable[[], "Sample"],
+        sample: Callable[[], Sample],
         renames: _Words = NOTHING,
         meanings: _Words = NOTHING,
     ) -> None:
@@ -330,7 +330,7 @@ class RuleRun:
         facts = facts_of(self.reader, self.rules, trace, file, times)
         return RuleChecker(self.rules, trace, facts, is_finished=options.finished, opens_helpers=options.opens_helpers)
 
-    def output_of(self, translated: Trace, file: str) -> "NodeOutput":
+    def output_of(self, translated: Trace, file: str) -> NodeOutput:
         """Return all lines of the nodes of a trace that `translator` has read."""
         from dscheck.traces.lifetimes.node_output import NodeOutput
 
@@ -338,7 +338,7 @@ class RuleRun:
         times = with_mapped_settings(self.given.reading).times
         return NodeOutput(translated, translated.files or (file,), printed, times)
 
-    def phrase_choices(self, trace: Trace, file: str) -> "PhraseChoices":
+    def phrase_choices(self, trace: Trace, file: str) -> PhraseChoices:
         """Return what a trace that `read` has returned leaves open about the captures of several words."""
         from dscheck.traces.rules.doubting.phrase_choices import PhraseChoices
 

@@ -39,7 +39,7 @@ _IMPLAUSIBLE_RATIO = 100
 class NodeLines(Protocol):
     """All lines that the nodes of a run have printed, events or not. They are read on first use."""
 
-    def with_killed_holders(self, finding: TraceFinding, case: "Case") -> TraceFinding:
+    def with_killed_holders(self, finding: TraceFinding, case: Case) -> TraceFinding:
         """Revise a finding on locks or leaders by what the lines show of killed and paused processes."""
 
 
@@ -87,7 +87,7 @@ class LoggedLines:
         return finding
 
     @cached_property
-    def fields(self) -> "LoggedFields":
+    def fields(self) -> LoggedFields:
         """The reader of those lines."""
         from dscheck.verification.deciding.logged_fields import LoggedFields
 

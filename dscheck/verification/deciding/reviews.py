@@ -96,14 +96,14 @@ _PIPES = _settling(
 )
 
 
-def _with_rule_file(name: str, revise: Callable[[TraceResult, "RuleRun", Trace], TraceResult]) -> JointReview[RunCase]:
+def _with_rule_file(name: str, revise: Callable[[TraceResult, RuleRun, Trace], TraceResult]) -> JointReview[RunCase]:
     """Return a row that applies only to a run with a rule file."""
     return JointReview(
         name, lambda result, case: result if case.rules is None else revise(result, case.rules, case.trace)
     )
 
 
-def _with_declarations(name: str, revise: Callable[[TraceResult, "Declarations"], TraceResult]) -> JointReview[RunCase]:
+def _with_declarations(name: str, revise: Callable[[TraceResult, Declarations], TraceResult]) -> JointReview[RunCase]:
     """Return a row that applies only to a run whose rule file has an `as`."""
     return JointReview(
         name, lambda result, case: result if case.declarations is None else revise(result, case.declarations)
@@ -188,7 +188,7 @@ OF_THE_CHECKS: Table[Case] = (
 )
 
 # With an `as`, the rule file and the lines that it does not match show more than the events do.
-OF_DECLARED_EVENTS: "Table[DeclaredCase]" = (
+OF_DECLARED_EVENTS: Table[DeclaredCase] = (
     # No template captures a node, so a whole file has become one.
     Review("one node", EVERY_CHECK, APPLIED, lambda found, case: case.unless_one_node(found)),
     # A node restarts, which the spec does not model.

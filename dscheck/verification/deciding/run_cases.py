@@ -31,8 +31,8 @@ class RunCase(NamedTuple):
     """
 
     trace: Trace
-    rules: "RuleRun | None"
-    declarations: "Declarations | None"
+    rules: RuleRun | None
+    declarations: Declarations | None
     file: str
     options: VerifyOptions
     decide_by_timestamps: Callable[[], TraceResult]

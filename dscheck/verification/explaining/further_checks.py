@@ -97,7 +97,7 @@ def _with_entry_note(report: TraceReport, note: str) -> TraceReport:
     return _with_note(report, len(report.traces) - 1, note)
 
 
-def _word_for_entries(files: Sequence[str], options: VerifyOptions) -> "EntryWord | None":
+def _word_for_entries(files: Sequence[str], options: VerifyOptions) -> EntryWord | None:
     files = [file for file in files if _has_any(_start_of(file).lower(), _STEMS)]
     if not files:
         return None
@@ -113,7 +113,7 @@ def _word_for_entries(files: Sequence[str], options: VerifyOptions) -> "EntryWor
 
 
 def _tried(
-    word: "EntryWord", sources: Sequence[str | Trace], options: VerifyOptions, trial: Trial
+    word: EntryWord, sources: Sequence[str | Trace], options: VerifyOptions, trial: Trial
 ) -> TraceReport | None:
     """Verify the logs with a word. Return None if it is refused, or if they are too long or cannot be read again."""
     files = [source for source in sources if isinstance(source, str)]
@@ -128,7 +128,7 @@ def _tried(
         return None
 
 
-def _note_on_entries(word: "EntryWord", tried: TraceReport | None) -> str:
+def _note_on_entries(word: EntryWord, tried: TraceReport | None) -> str:
     """Propose a word under which the logs pass. Otherwise cite the lines that it blames, or else its example."""
     results = () if tried is None else tried.traces
     check = STATED_MEANINGS[word.meaning].check

@@ -178,7 +178,7 @@ def _meanings_in(records: Sequence[Record], words: Mapping[str, str]) -> list[li
     return list(map(of_record, records))
 
 
-def _templates_among(words: Mapping[str, str]) -> list["Word"]:
+def _templates_among(words: Mapping[str, str]) -> list[Word]:
     if not words:
         return []
     from dscheck.traces.logs.sentences.words import BadWord, word_of

@@ -44,7 +44,7 @@ class Inputs:
     """
 
     def __init__(
-        self, sources: Sequence[str | Trace], options: VerifyOptions, rules: "RuleRun | None", supervisor: Supervisor
+        self, sources: Sequence[str | Trace], options: VerifyOptions, rules: RuleRun | None, supervisor: Supervisor
     ) -> None:
         self.sources = sources
         self.files = {source: source for source in sources if isinstance(source, str)}

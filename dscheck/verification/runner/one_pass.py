@@ -38,8 +38,8 @@ def verify_in_one_pass(
     sources: Sequence[str | Trace],
     options: VerifyOptions,
     observer: Observer,
-    rules: "RuleRun | None" = None,
-    binding: "Binding | None" = None,
+    rules: RuleRun | None = None,
+    binding: Binding | None = None,
 ) -> TraceReport:
     """Verify all sources. After a limit or Ctrl-C, report the results so far.
 

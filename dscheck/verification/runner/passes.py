@@ -56,7 +56,7 @@ def verify_as_bound(
     sources: Sequence[str | Trace],
     options: VerifyOptions,
     call: Call,
-    binding: "Binding | None" = None,
+    binding: Binding | None = None,
     *,
     declares_words: bool = False,
 ) -> TraceReport:

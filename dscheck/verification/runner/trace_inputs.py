@@ -47,7 +47,7 @@ from dscheck.verification.inputs.validation import allows_recognition
 class OneRun:
     """Inputs that are presumed to be one run, as those of an assertion are."""
 
-    inputs: "TraceLike"
+    inputs: TraceLike
 
 
 Recorded = str | PathLike[str] | Trace | TraceRecorder

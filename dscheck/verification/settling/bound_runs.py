@@ -47,7 +47,7 @@ _CONCATENATED = Doubt(
 )
 
 
-def bound_run(run: Run) -> "BoundRun | None":
+def bound_run(run: Run) -> BoundRun | None:
     """Return a run with its records, or None if those have no keys."""
     context = run.context
     binding = context.binding

@@ -81,7 +81,7 @@ def _doubted(finding: TraceFinding, doubt: Doubt) -> TraceFinding:
     return settle_doubt(finding, GuessTopic.EVENT, _KIND, doubt) if finding.outcome in VERDICTS else finding
 
 
-def _combinations(choices: Sequence["Choice"]) -> Iterator[tuple[Doubt, PhraseReading]]:
+def _combinations(choices: Sequence[Choice]) -> Iterator[tuple[Doubt, PhraseReading]]:
     """Yield each reading but the first, with the doubt of the first question that it answers differently."""
     for answers in product(*((None, *choice.others) for choice in choices)):
         changed = [(choice.doubt, answer) for choice, answer in zip(choices, answers, strict=True) if answer]
@@ -90,7 +90,7 @@ def _combinations(choices: Sequence["Choice"]) -> Iterator[tuple[Doubt, PhraseRe
 
 
 def _confirmed(
-    finding: TraceFinding, choices: Sequence["Choice"], decided: Callable[[PhraseReading], TraceResult]
+    finding: TraceFinding, choices: Sequence[Choice], decided: Callable[[PhraseReading], TraceResult]
 ) -> TraceFinding:
     """Make a finding unknown if some combination of answers gives another."""
     alternatives = (Alternative(doubt, reading, must_decide=True) for doubt, reading in _combinations(choices))
@@ -99,7 +99,7 @@ def _confirmed(
 
 
 def _without_split_lines(
-    finding: TraceFinding, choices: Sequence["Choice"], decided: Callable[[PhraseReading], TraceResult]
+    finding: TraceFinding, choices: Sequence[Choice], decided: Callable[[PhraseReading], TraceResult]
 ) -> TraceFinding:
     """Keep a rejection that needs none of the lines that can be split in several ways. Doubt anything else."""
     of_lines = [choice for choice in choices if choice.others[0].splits]

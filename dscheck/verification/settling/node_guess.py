@@ -44,7 +44,7 @@ class NodeGuess:
         bound: the run's records, to be read again with a further key. None if no key could change the result.
     """
 
-    def __init__(self, run: Run, bound: "BoundRun | None") -> None:
+    def __init__(self, run: Run, bound: BoundRun | None) -> None:
         self._run = run
         self._bound = bound
         self._rules = run.context.rules
@@ -110,13 +110,13 @@ class NodeGuess:
         return with_dated_subjects(trace) if self._is_declared else trace
 
     @cached_property
-    def _nodes_by_logs(self) -> "list[OtherNodes]":
+    def _nodes_by_logs(self) -> list[OtherNodes]:
         from dscheck.verification.settling.other_nodes import by_logs
 
         return list(by_logs(self._trace, is_declared=self._is_declared))
 
     @cached_property
-    def _nodes_by_processes(self) -> "list[OtherNodes]":
+    def _nodes_by_processes(self) -> list[OtherNodes]:
         trace, file, rules = self._trace, self._run.file, self._rules
         if not (nodes := contested_nodes(trace)):
             return []
@@ -130,12 +130,12 @@ class NodeGuess:
         return []
 
     @cached_property
-    def _declared(self) -> "DeclaredRun":
+    def _declared(self) -> DeclaredRun:
         from dscheck.verification.deciding.declared_runs import declared_run
 
         return declared_run(self._trace, self._run.context.options)
 
-    def _recheck_rule(self, nodes: "OtherNodes", finding: TraceFinding) -> TraceFinding:
+    def _recheck_rule(self, nodes: OtherNodes, finding: TraceFinding) -> TraceFinding:
         """Decide a rule with another field `node`. The order of the events stays."""
         assert self._rules is not None
         trace = self._declared.for_rules() if self._is_declared else self._trace
@@ -145,7 +145,7 @@ class NodeGuess:
         trace = with_timely_sends(trace, needs_true_times=True) if self._is_declared else trace
         return counterpart(finding, self._run.context.decider.by_rules(self._rules, trace, self._run.file))
 
-    def _recheck_built_in(self, nodes: "OtherNodes", finding: TraceFinding) -> TraceFinding:
+    def _recheck_built_in(self, nodes: OtherNodes, finding: TraceFinding) -> TraceFinding:
         """Repeat a check of locks or leaders with the events at other nodes."""
         from dscheck.traces.lifetimes.rivals import with_nodes
 

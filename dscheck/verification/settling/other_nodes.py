@@ -48,7 +48,7 @@ class OtherNodes(NamedTuple):
     doubt: Doubt
     joins_nodes: bool = False
     name: DoubtName | None = None
-    last_lines: Mapping[str, "Line"] = NOTHING
+    last_lines: Mapping[str, Line] = NOTHING
 
 
 def by_logs(trace: Trace, *, is_declared: bool) -> Iterator[OtherNodes]:
@@ -69,7 +69,7 @@ def by_logs(trace: Trace, *, is_declared: bool) -> Iterator[OtherNodes]:
 
 
 def by_processes(
-    trace: Trace, nodes: Sequence[str], output: "NodeOutput", *, captures_pid: bool
+    trace: Trace, nodes: Sequence[str], output: NodeOutput, *, captures_pid: bool
 ) -> Iterator[OtherNodes]:
     """If the processes of one of some nodes write in turns, make each a node that ends at its last line.
 

@@ -40,8 +40,8 @@ class PassContext:
         sources: Sequence[str | Trace],
         options: VerifyOptions,
         observer: Observer,
-        rules: "RuleRun | None",
-        binding: "Binding | None" = None,
+        rules: RuleRun | None,
+        binding: Binding | None = None,
     ) -> None:
         self.options = options
         self.rules = rules

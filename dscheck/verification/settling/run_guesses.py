@@ -71,7 +71,7 @@ def decide_and_settle(run: Run) -> TraceResult:
     return result if appended is None else appended.with_command(result, statements)
 
 
-def _appended_runs(result: TraceResult, run: Run) -> "AppendedRuns | None":
+def _appended_runs(result: TraceResult, run: Run) -> AppendedRuns | None:
     if result.outcome is not TraceOutcome.REJECTED:
         return None
     from dscheck.verification.settling.appended_runs import AppendedRuns

@@ -8,7 +8,7 @@ from functools import partial
 class Server:
     """A server. Its log holds the term of each entry, after a placeholder."""
 
-    def __init__(self, cluster: "Cluster", number: int) -> None:
+    def __init__(self, cluster: Cluster, number: int) -> None:
         self.cluster = cluster
         self.number = number
         self.term = 0
@@ -19,10 +19,10 @@ class Server:
     def say(self, text: str) -> None:
         self.cluster.lines.append(f"server {self.number} {text}")
 
-    def send(self, peer: "Server", handler: Callable, *arguments) -> None:
+    def send(self, peer: Server, handler: Callable, *arguments) -> None:
         self.cluster.in_flight.append((self, peer, partial(peer.receive, self, self.term, handler, arguments)))
 
-    def receive(self, sender: "Server", term: int, handler: Callable, arguments: tuple) -> None:
+    def receive(self, sender: Server, term: int, handler: Callable, arguments: tuple) -> None:
         if term > self.term:
             self.term = term
             self.role = "follower"
@@ -30,7 +30,7 @@ class Server:
         if term == self.term or (handler is Server.on_vote and self.cluster.bug == "counts old votes"):
             handler(self, sender, *arguments)
 
-    def peers(self) -> list["Server"]:
+    def peers(self) -> list[Server]:
         return [peer for peer in self.cluster.servers if peer is not self]
 
     def last(self) -> tuple[int, int]:
@@ -58,13 +58,13 @@ class Server:
         for peer in self.peers():
             self.send(peer, Server.on_request, self.last())
 
-    def on_request(self, candidate: "Server", last: tuple[int, int]) -> None:
+    def on_request(self, candidate: Server, last: tuple[int, int]) -> None:
         if self.vote in (None, candidate) and (last >= self.last() or self.cluster.bug == "ignores logs"):
             self.vote = candidate
             self.say(f"votes for {candidate.number} in term {self.term}, last entry {last[1]} of term {last[0]}")
             self.send(candidate, Server.on_vote)
 
-    def on_vote(self, voter: "Server") -> None:
+    def on_vote(self, voter: Server) -> None:
         if self.role != "candidate":
             return
         self.say(f"counts the vote of {voter.number} in term {self.term}")
@@ -83,7 +83,7 @@ class Server:
             is_snapshot = self.cluster.random.random() < 0.1
             self.send(peer, Server.on_append, self.log[: self.commit + 1] if is_snapshot else self.log, self.commit)
 
-    def on_append(self, leader: "Server", log: list[int], commit: int) -> None:
+    def on_append(self, leader: Server, log: list[int], commit: int) -> None:
         self.role = "follower"
         if self.log[: len(log)] != log:
             self.log = log
@@ -94,7 +94,7 @@ class Server:
         self.commit = max(self.commit, commit)
         self.send(leader, Server.on_appended, last)
 
-    def on_appended(self, follower: "Server", index: int) -> None:
+    def on_appended(self, follower: Server, index: int) -> None:
         if self.role != "leader" or index <= self.commit or self.log[index] != self.term:
             return
         self.match[follower] = max(index, self.match.get(follower, 0))

@@ -2,7 +2,6 @@
 
 import asyncio
 import re
-import sys
 import time
 from contextlib import nullcontext, suppress
 from functools import partial
@@ -210,7 +209,6 @@ def test_the_verdict_of_conformance_is_not_reused_for_the_other_checks(tmp_path)
         assert_explored(lambda world: world.node("A", main), spec, skew=1, samples=0)
 
 
-@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the loop's iterations depend on the version of Python")
 @pytest.mark.parametrize(
     ("has_spec", "events", "digest"),
     [

@@ -6,7 +6,6 @@ import itertools
 import logging
 import re
 import socket
-import sys
 import time
 from contextlib import nullcontext, suppress
 from functools import partial
@@ -152,7 +151,6 @@ def test_expected_and_ignored_assertions_pass():
 
 
 @pytest.mark.may_skip
-@pytest.mark.skipif(sys.version_info < (3, 12), reason="needs eager tasks")
 def test_the_exception_of_an_eager_task_is_a_failure():
     async def fail():
         raise ValueError

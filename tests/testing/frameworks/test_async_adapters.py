@@ -1,7 +1,6 @@
 """Driving an asynchronous adapter by labels, by a counterexample and by generated cases."""
 
 import asyncio
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
@@ -393,7 +392,7 @@ def start_eagerly(loop):
         start_with_own_factory,
         start_after_a_message,
         start_with_own_handler,
-        pytest.param(start_eagerly, marks=pytest.mark.skipif(sys.version_info < (3, 12), reason="needs eager tasks")),
+        start_eagerly,
     ],
 )
 def test_an_unhandled_exception_of_a_task_or_callback_fails_the_test(spec, start, is_cancelled):

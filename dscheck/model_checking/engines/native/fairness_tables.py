@@ -56,7 +56,7 @@ class FairnessTables:
         self,
         model: NativeModel,
         search: NativeSearch,
-        permutations: "EdgePermutations | None",
+        permutations: EdgePermutations | None,
         check_limits: Callable[[], None],
     ) -> None:
         fairness = model.queries.fairness
@@ -153,7 +153,7 @@ class FairnessTables:
             _pointer(array("I", images), ctypes.c_uint32),
         )
 
-    def marked_graph(self, query: LivenessQuery) -> "MarkedGraph":
+    def marked_graph(self, query: LivenessQuery) -> MarkedGraph:
         """Return the graph for the product with the automaton of a general formula."""
         from dscheck.model_checking.engines.native.product import MarkedGraph
 
@@ -238,7 +238,7 @@ def _view(pointer: Any, count: int, kind: Literal["i", "I", "Q"]) -> Any:
     return memoryview((ctypes.c_char * (size * count)).from_address(address)).cast("B").cast(kind)
 
 
-def _pointer(numbers: "array[int] | bytearray", kind: Any) -> Any:
+def _pointer(numbers: array[int] | bytearray, kind: Any) -> Any:
     """Return a non-empty C array that shares the memory of `numbers`."""
     if not numbers:
         numbers.append(0)

@@ -102,7 +102,7 @@ class SearchJob:
             return self.finish(result, schedules, search.report())
 
     def result_of_proof(
-        self, end: SearchEnd, search: NativeSearch, supervisor: Supervisor, watch: "CycleWatch | None"
+        self, end: SearchEnd, search: NativeSearch, supervisor: Supervisor, watch: CycleWatch | None
     ) -> Exploration:
         """Return the result of a search of an abstraction. It has no runs, so it is a proof or decides nothing."""
         queries = self.compiled.queries
@@ -129,7 +129,7 @@ class SearchJob:
 
     def _cycle_watch(
         self, model: NativeModel, search: NativeSearch, schedules: ScheduleBuilder, supervisor: Supervisor
-    ) -> "CycleWatch | None":
+    ) -> CycleWatch | None:
         if not model.queries.progress:
             return None
         from dscheck.model_checking.engines.native.liveness import CycleWatch, LivenessChecker
@@ -210,7 +210,7 @@ class RunningSearch:
     search: NativeSearch
     supervisor: Supervisor
     checkpoints: Checkpoints | None
-    watch: "CycleWatch | None"
+    watch: CycleWatch | None
     _has_started: bool = False
     _turn_due: int = 1  # states
 

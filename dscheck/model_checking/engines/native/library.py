@@ -137,13 +137,13 @@ class Program:
         count = ctypes.c_uint32()
         return list(self._c.program_items(self.handle, collection, count)[: count.value])
 
-    def parts(self) -> list["Part"]:
+    def parts(self) -> list[Part]:
         """Return the arrays that give packed states their meaning, for a checkpoint. Nothing is copied."""
         structs = (PartStruct * len(PROGRAM_PARTS))()
         self._c.program_parts(self.handle, structs)
         return [_part(struct) for struct in structs]
 
-    def restore(self, parts: Sequence["Part"]) -> bool:
+    def restore(self, parts: Sequence[Part]) -> bool:
         """Load what `parts` returned into a new program. Return False if it does not fit."""
         return bool(self._c.program_restore(self.handle, _part_structs(parts)))
 
@@ -226,11 +226,11 @@ class NativeSearch:
     def __del__(self) -> None:
         self.close()
 
-    def seed(self, words: "ctypes.Array[ctypes.c_uint64]") -> Status:
+    def seed(self, words: ctypes.Array[ctypes.c_uint64]) -> Status:
         """Add distinct, normalised, packed initial states. Return `RUNNING` or the reason for stopping."""
         return Status(self._c.search_seed(self._open(), words, len(words) // self._model.struct.words))
 
-    def seed_visited(self, states: "ctypes._Pointer[ctypes.c_uint64]", count: int, initial: int) -> Status:
+    def seed_visited(self, states: ctypes._Pointer[ctypes.c_uint64], count: int, initial: int) -> Status:
         """Like `seed`, with the states that another search has reached from the first `initial` of them."""
         status = Status(self._c.search_seed(self._open(), states, count))
         self._c.search_limit_initial(self._open(), initial)
@@ -421,7 +421,7 @@ def _part(struct: PartStruct) -> Part:
     return Part(struct.name.decode(), struct.bytes_per_item, struct.items, struct.kept_from, view)
 
 
-def _part_structs(parts: Sequence[Part]) -> "ctypes.Array[PartStruct]":
+def _part_structs(parts: Sequence[Part]) -> ctypes.Array[PartStruct]:
     """The structs point into the buffers of `parts`, which must outlive them."""
     structs = [
         PartStruct(part.name.encode(), part.bytes_per_item, part.items, part.kept_from, _address(part.data))

@@ -51,7 +51,7 @@ class LivenessChecker:
     search: NativeSearch
     schedules: ScheduleBuilder
     supervisor: Supervisor
-    symmetry: "Symmetry | None" = None
+    symmetry: Symmetry | None = None
 
     def undefined(self) -> set[str]:
         """Return the properties with a formula that has no value in some state. They have no verdict."""
@@ -192,7 +192,7 @@ class LivenessChecker:
             state = step.successor
             yield step
 
-    def _permutes(self, ids: "NewIds | None", raw: State, successor: State) -> bool:
+    def _permutes(self, ids: NewIds | None, raw: State, successor: State) -> bool:
         return ids is None or self.symmetry is None or self.symmetry.renamed(raw, ids) == successor
 
 

@@ -132,7 +132,7 @@ class NativeLocalStepper(LocalStepper):
         return LocalStep(rule, changes, counts if any(counts) else ())
 
 
-def _array(numbers: Sequence[int]) -> "ctypes.Array[ctypes.c_uint32]":
+def _array(numbers: Sequence[int]) -> ctypes.Array[ctypes.c_uint32]:
     array = (ctypes.c_uint32 * len(numbers))()
     array[:] = list(numbers)  # much faster than passing them to the constructor
     return array

@@ -48,7 +48,7 @@ class NativeModel:
         """Return the packed form of a state."""
         return self._pack_row(self._row_of(state))
 
-    def initial_words(self) -> "ctypes.Array[ctypes.c_uint64]":
+    def initial_words(self) -> ctypes.Array[ctypes.c_uint64]:
         """Return the packed forms of all initial states, one after another."""
         words = (ctypes.c_uint64 * (len(self.pack(self.initial[0])) * len(self.initial)))()
         self._c.program_pack_initial(self.program.handle, words)

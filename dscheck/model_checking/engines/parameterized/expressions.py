@@ -58,7 +58,7 @@ class Environment:
     local: Mapping[str, Value]
     process: str = ""
 
-    def bind(self, name: syntax.Identifier, value: Value) -> "Environment":
+    def bind(self, name: syntax.Identifier, value: Value) -> Environment:
         """Return the environment with one more local name."""
         return replace(self, local={**self.local, name.name: value})
 

@@ -76,7 +76,7 @@ class SymbolicStep(StateUpdate):
 
     def run(
         self, when: syntax.Expression | None, body: syntax.Block, heard: Value = None, expired: str = ""
-    ) -> "SymbolicStep":
+    ) -> SymbolicStep:
         """Require the guard, stop the `expired` timer, advance the clock past the timestamps in `heard`, run the
         body.
         """

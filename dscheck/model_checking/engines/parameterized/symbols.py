@@ -33,7 +33,7 @@ class Symbol:
     arguments: Domains
     result: domains.Domain
     templates: tuple[str, str]
-    guards: tuple["Symbol", ...] = ()
+    guards: tuple[Symbol, ...] = ()
 
     @property
     def text(self) -> str:

@@ -36,7 +36,7 @@ class Maybe:
     """An optional value. A value that is known to be present need not be wrapped."""
 
     present: str
-    value: "Value"
+    value: Value
 
 
 @record
@@ -44,14 +44,14 @@ class Enumerator:
     """Enumerates part of a set: `member` maps terms of the open `sorts` to a membership condition and a value."""
 
     sorts: tuple[str, ...]
-    member: Callable[[Sequence[Term]], tuple[str, "Value"]]
+    member: Callable[[Sequence[Term]], tuple[str, Value]]
 
 
 @record
 class SymbolicSet:
     """A set: a membership predicate, enumerators that cover it, and the sort of its members if they are scalars."""
 
-    has: Callable[["Value"], str]
+    has: Callable[[Value], str]
     enumerators: tuple[Enumerator, ...]
     sort: str = ""
 
@@ -61,7 +61,7 @@ class SymbolicMap:
     """A map, as its key set and a lookup function."""
 
     keys: SymbolicSet
-    at: Callable[[Term], "Value"]
+    at: Callable[[Term], Value]
 
 
 @record
@@ -86,8 +86,8 @@ class Branch:
     """A conditional number whose alternatives need not have the same representation."""
 
     test: str
-    then: "Value"
-    otherwise: "Value"
+    then: Value
+    otherwise: Value
 
 
 @record

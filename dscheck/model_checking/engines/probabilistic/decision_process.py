@@ -100,7 +100,7 @@ class DecisionProcess:
         """Return the choices that cannot leave their node."""
         return ~self.any_branch(self.targets != self.sources)
 
-    def restricted(self, choices: Mask) -> "DecisionProcess":
+    def restricted(self, choices: Mask) -> DecisionProcess:
         """Return the process that has only these choices. Nodes keep their numbers."""
         if choices.all():
             return self
@@ -110,7 +110,7 @@ class DecisionProcess:
             self.size, self.owners[choices], counts[choices], self.targets[kept], self.label_numbers[kept], self.labels
         )
 
-    def renumbered(self, numbers: Numbers) -> "DecisionProcess":
+    def renumbered(self, numbers: Numbers) -> DecisionProcess:
         """Return the process in which node i is `numbers[i]`. Nodes with equal numbers are merged."""
         owners = numbers[self.owners]
         order = np.argsort(owners, kind="stable")

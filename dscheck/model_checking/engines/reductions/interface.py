@@ -90,7 +90,7 @@ class AnalysisCache:
         shared: the cache for what guided search needs too, in its own thread. Those results must never change.
     """
 
-    def __init__(self, shared: "AnalysisCache | None" = None) -> None:
+    def __init__(self, shared: AnalysisCache | None = None) -> None:
         self.shared = shared or self
         self._results: list[tuple[object, Any]] = []  # systems are not hashable
         self._latest: tuple[object, Any] | None = None
@@ -161,7 +161,7 @@ class ReductionContext:
     wanted: Collection[str]
     limits: Callable[[], Limits]
     cache: AnalysisCache
-    new_stepper: "LocalStepperFactory"
+    new_stepper: LocalStepperFactory
     min_permutations: int | None = None
     walks: Callable[[System, Coverage, int, int], Iterator[Coverage]] | None = None
     is_search_small: Callable[[], bool] | None = None

@@ -250,7 +250,7 @@ def _timed_attempts(problem: SearchProblem, context: ReductionContext, wanted: S
 
 def _trial(
     hull: Attempt, context: ReductionContext, wanted: Sequence[str]
-) -> Generator[Attempt | HeadStart, None, "Pruning | None"]:
+) -> Generator[Attempt | HeadStart, None, Pruning | None]:
     """Let the hull or else the exact search run until it has paid for the analyses, and return their result."""
     hull.pauses_only_if_wide = True  # Dead messages widen the levels. A narrow search seldom repays its restart.
     factor = 1
@@ -266,7 +266,7 @@ def _trial(
         factor *= TRIAL_GROWTH
 
 
-def _pruning(hull: Attempt, context: ReductionContext, wanted: Sequence[str]) -> "Pruning | None":
+def _pruning(hull: Attempt, context: ReductionContext, wanted: Sequence[str]) -> Pruning | None:
     from dscheck.model_checking.engines.reductions.timed_pruning import Pruning
 
     assert context.walks is not None
@@ -281,7 +281,7 @@ def _pruning(hull: Attempt, context: ReductionContext, wanted: Sequence[str]) ->
     return pruning
 
 
-def _pruned_attempts(pruning: "Pruning | None", problem: SearchProblem, context: ReductionContext) -> Iterator[Attempt]:
+def _pruned_attempts(pruning: Pruning | None, problem: SearchProblem, context: ReductionContext) -> Iterator[Attempt]:
     """Yield the pruned form of a problem, and again after each refuted guess."""
     has_hulls = problem.merging is ZoneMerging.HULL
     note = _HULL if has_hulls else _PRUNED

@@ -113,7 +113,7 @@ class Race:
                     return
             self._current = None
 
-    def _next(self) -> "_AbstractSearch | HeadStart | None":
+    def _next(self) -> _AbstractSearch | HeadStart | None:
         item = self._outside.run(lambda: next(self._order, None))
         if not isinstance(item, Attempt):
             return item
@@ -123,7 +123,7 @@ class Race:
         self._searches.append(_AbstractSearch(item, len(self._searches) + 1))
         return self._searches[-1]
 
-    def _resume(self, search: "_AbstractSearch") -> None:
+    def _resume(self, search: _AbstractSearch) -> None:
         attempt = search.attempt
         title = f"the proof with {', '.join(attempt.reductions)}"
         attempt.has_begun = True

@@ -106,7 +106,7 @@ class Lowering:
     inexact_guards: list[Span] = field(default_factory=list)
     tested_timers: set[tuple[str, str]] = field(default_factory=set)
     duration_sources: list[syntax.Expression | None] = field(default_factory=list)
-    function_body: Callable[["Lowering", syntax.FunctionBody, LoweringScope], Expression] | None = None
+    function_body: Callable[[Lowering, syntax.FunctionBody, LoweringScope], Expression] | None = None
     cells: dict[tuple[int, Domain], Variable] = field(default_factory=dict)
     referenced: dict[str, System] = field(default_factory=dict)
     enabled: dict[tuple[tuple[str, str], tuple[Domain, ...]], str] = field(default_factory=dict)

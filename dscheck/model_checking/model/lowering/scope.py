@@ -50,11 +50,11 @@ class LoweringScope:
     old_arguments: Mapping[str, Callable[[], Expression]] = field(default_factory=dict)
     growing: frozenset[str] = frozenset()
 
-    def with_local(self, name: str, meaning: Expression) -> "LoweringScope":
+    def with_local(self, name: str, meaning: Expression) -> LoweringScope:
         """Return this scope with an additional name."""
         return replace(self, local={**self.local, name: meaning}, hidden=self._taken())
 
-    def without_locals(self) -> "LoweringScope":
+    def without_locals(self) -> LoweringScope:
         """Return this scope with no local name but `self`, as the body of a function sees it."""
         own = {"self": self.local["self"]} if "self" in self.local else {}
         return replace(self, local=own, hidden=self._taken())
@@ -62,12 +62,12 @@ class LoweringScope:
     def _taken(self) -> frozenset[str]:
         return self.hidden | {meaning.name for meaning in self.local.values() if isinstance(meaning, Bound)}
 
-    def bind(self, name: str, domain: Domain) -> tuple["LoweringScope", str]:
+    def bind(self, name: str, domain: Domain) -> tuple[LoweringScope, str]:
         """Bind a variable. Return the new scope and an IR name that shadows no other."""
         fresh = fresh_name(name, self._taken())
         return self.with_local(name, Bound(fresh, domain)), fresh
 
-    def bind_statement(self, name: str, domain: Domain) -> tuple["LoweringScope", str]:
+    def bind_statement(self, name: str, domain: Domain) -> tuple[LoweringScope, str]:
         """Bind a variable like `bind`, with an IR name that is unique among the rule's statements."""
         fresh = fresh_name(name, self.notes.names | self._taken())
         self.notes.names.add(fresh)

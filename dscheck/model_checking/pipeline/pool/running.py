@@ -81,7 +81,7 @@ class Pool:
             except KeyboardInterrupt:  # It came between the parts of a task that handle it.
                 self.is_stopped = True
 
-    def _scheduler_for(self, waiting: deque[Task[Any]], *, has_many: bool) -> "Scheduler | None":
+    def _scheduler_for(self, waiting: deque[Task[Any]], *, has_many: bool) -> Scheduler | None:
         """Return the scheduler, unless the next task is to run in this process."""
         if self._scheduler is not None and self._scheduler.has_tasks:
             return self._scheduler
@@ -109,7 +109,7 @@ class Pool:
         waiting.popleft()
         waiting.extendleft(reversed(following))
 
-    def _run_watched(self, waiting: deque[Task[Any]], stopwatch: "_Stopwatch") -> Any:
+    def _run_watched(self, waiting: deque[Task[Any]], stopwatch: _Stopwatch) -> Any:
         """Run the first task. If it takes long, a thread gives the others to the scheduler until it has ended."""
         task = waiting[0]
         reports: deque[Progress] = deque(maxlen=KEPT_REPORTS)
@@ -157,7 +157,7 @@ class Pool:
             if problems:
                 raise problems[0]
 
-    def _remote_scheduler(self) -> "Scheduler":
+    def _remote_scheduler(self) -> Scheduler:
         from dscheck.model_checking.pipeline.pool.machines import cluster_machines
         from dscheck.model_checking.pipeline.pool.scheduler import Scheduler
 

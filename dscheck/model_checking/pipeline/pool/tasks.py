@@ -76,7 +76,7 @@ class Task(ABC, Generic[_Result]):
         self.needs_two_cores = False
 
     @abstractmethod
-    def finish(self, result: _Result, usage: Usage | None) -> "Iterable[Task[Any]]":
+    def finish(self, result: _Result, usage: Usage | None) -> Iterable[Task[Any]]:
         """Take the result, and return the tasks that follow, or this one again. `usage` is None if none ran beside."""
 
     @abstractmethod

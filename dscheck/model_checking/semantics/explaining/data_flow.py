@@ -176,7 +176,7 @@ class _Block:
     sources: Mapping[str, Slots]
     decisions: tuple[Decision, ...]
 
-    def bind(self, name: str, value: Value, reads: Slots) -> "_Block":
+    def bind(self, name: str, value: Value, reads: Slots) -> _Block:
         return _Block(self.scope.bind(name, value), {**self.sources, name: reads}, self.decisions)
 
 

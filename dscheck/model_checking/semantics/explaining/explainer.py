@@ -318,7 +318,7 @@ class Explainer:
         if not (reads_old_state and reads_new_state):  # Evaluation does not record in which state it read a variable.
             yield from lines_of_variables_read(computed, scope, is_old=reads_old_state)
 
-    def _enter(self, binding: Let, scope: EvaluationScope) -> tuple["Explainer", EvaluationScope]:
+    def _enter(self, binding: Let, scope: EvaluationScope) -> tuple[Explainer, EvaluationScope]:
         """Return the explainer and the scope for the body of a `Let`."""
         explain = cache(lambda: tuple(self._value(binding.value, scope)))  # The name may occur many times, or never.
         explainer = replace(self, arguments={**self.arguments, binding.name: explain})

@@ -38,7 +38,7 @@ class Node:
 
     text: str
     value: str
-    because: tuple["Node", ...] = ()
+    because: tuple[Node, ...] = ()
     variables: tuple[str, ...] = ()
     subject: Subject = field(default=Subject.EXPRESSION, compare=False)
     is_boolean: bool = field(default=False, compare=False)

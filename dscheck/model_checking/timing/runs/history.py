@@ -72,7 +72,7 @@ class TimedRun:
         """The last instant."""
         return len(self.history.changes) - 1
 
-    def up_to(self, instant: int) -> "TimedRun":
+    def up_to(self, instant: int) -> TimedRun:
         """Return the steps up to an instant, without any further requirement."""
         end = instant + 1
         return TimedRun(self.system, History(self.history.states[:end], self.history.changes[:end]))

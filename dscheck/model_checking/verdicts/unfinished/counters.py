@@ -41,7 +41,7 @@ class _Measure:
     range: domains.Int = domains.Int(0, 0)
     is_size: bool = False
 
-    def inner(self, prefix: str, term: str, select: Callable[[Value], Sequence[Value]]) -> "_Measure":
+    def inner(self, prefix: str, term: str, select: Callable[[Value], Sequence[Value]]) -> _Measure:
         """Return the measure of what `select` takes from each value of this one."""
         return _Measure(self.prefix + prefix, term, lambda value: [y for x in self.parts(value) for y in select(x)])
 

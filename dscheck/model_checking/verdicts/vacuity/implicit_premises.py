@@ -148,7 +148,7 @@ def speaks_of_crashes(system: System, formula: Expression) -> bool:
     return any(system.variable(name).role == "up" for name in read_by(system, formula))
 
 
-def with_all_up(system: System) -> "PartialState":
+def with_all_up(system: System) -> PartialState:
     """Return the state of which only this is known: no process is down."""
     from dscheck.model_checking.semantics.partial_states import PartialState
 

@@ -417,9 +417,8 @@ def _is_plain_thread_pool(executor: Any) -> bool:
 
 
 def _initializer_of(executor: Any) -> Callable[[], object] | None:
-    if hasattr(executor, "_create_worker_context"):  # Python 3.14
-        return lambda: executor._create_worker_context().initialize()
-    return None if executor._initializer is None else partial(executor._initializer, *executor._initargs)
+    context = executor._create_worker_context()
+    return None if context.initializer is None else context.initialize
 
 
 def _initialize(initializer: Callable[[], object]) -> None:
@@ -485,7 +484,7 @@ def _without_waiting(original: Callable[..., bool]) -> Callable[..., bool]:
     return acquire
 
 
-def _cooperative(original: Callable[..., bool], takers: "WeakValueDictionary[int, Any]") -> Callable[..., bool]:
+def _cooperative(original: Callable[..., bool], takers: WeakValueDictionary[int, Any]) -> Callable[..., bool]:
     """Wrap the `acquire` of a lock. Really waiting for simulated code would hang, because that could never resume.
 
     `takers` holds, by the id of a lock, the node that took it last, or the run if its scenario did.

@@ -204,8 +204,7 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
     yield platform.uname_result, "__iter__", _with_host_name(platform.uname_result.__iter__)
     yield asyncio.tasks._GatheringFuture, "set_exception", _fail_gather  # type: ignore[attr-defined]
     yield threading.Condition, "notify", _forbidden_with_waiters(threading.Condition.notify)
-    policy: Any = getattr(asyncio.events, "_BaseDefaultEventLoopPolicy", None)  # its name since Python 3.14
-    policy = policy or vars(asyncio.events)["BaseDefaultEventLoopPolicy"]
+    policy = vars(asyncio.events)["_BaseDefaultEventLoopPolicy"]
     yield policy, "get_event_loop", partialmethod(Redirected(_current_loop, policy.get_event_loop))
     methods: list[tuple[type, str, str]] = [
         # Every method that schedules work calls this one. The simulated loop overrides it.

@@ -115,7 +115,7 @@ class LevelGraph:
         """Return the targets of the initial edges of a node."""
         return self._targets[self._first_edge[node] : self._first_edge[node + 1]]
 
-    def extended(self, edges: Sequence[Matrix], times: Numbers) -> "LevelGraph":
+    def extended(self, edges: Sequence[Matrix], times: Numbers) -> LevelGraph:
         """Return a graph of the initial edges and some more, sorted by new times."""
         return LevelGraph(self._known, np.concatenate([self.edges, *edges]), times, self._budget, self.snapshot_offset)
 

@@ -71,7 +71,7 @@ def _ranks_by_reads(graph: LevelGraph, budget: WorkBudget) -> Numbers:
     return ranks
 
 
-def _fitted_times(sources: Numbers, targets: Numbers, count: int, budget: WorkBudget) -> "np.ndarray[Any, Any]":
+def _fitted_times(sources: Numbers, targets: Numbers, count: int, budget: WorkBudget) -> np.ndarray[Any, Any]:
     """Fit times to edges of length 1 by least squares, with conjugate gradients (Hestenes and Stiefel 1952)."""
 
     def net_inflow(lengths: Any) -> Any:

@@ -85,7 +85,7 @@ class Pruning:
         new_edges: Matrix = edges[~reachability.holds(edges[:, 0], edges[:, 1])]
         return new_edges
 
-    def _necessary_pairs(self, reachability: "_Reachability") -> Numbers:
+    def _necessary_pairs(self, reachability: _Reachability) -> Numbers:
         """Return pairs of versions that must be in this order, each encoded as one number."""
         count = len(self._writers)
         offset = self._graph.snapshot_offset

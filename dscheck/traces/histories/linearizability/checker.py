@@ -124,7 +124,7 @@ def _search_in_python(
                 searches[number] = search
 
 
-def _search_result(part: Partition, search: "LinearizationSearch") -> PartitionResult:
+def _search_result(part: Partition, search: LinearizationSearch) -> PartitionResult:
     windows = search.problem.windows
     last = _last_return_examined(search) if search.verdict is False else None
     return PartitionResult(
@@ -138,7 +138,7 @@ def _search_result(part: Partition, search: "LinearizationSearch") -> PartitionR
     )
 
 
-def _last_return_examined(search: "LinearizationSearch") -> int:
+def _last_return_examined(search: LinearizationSearch) -> int:
     """Return the last window that a failed search depended on. Pruning may look beyond the deepest one reached."""
     targets = search.problem.targets[search.deepest] if search.problem.object.looks_ahead else ()
     return max([search.deepest, *(target for target, _ in targets)])

@@ -27,7 +27,7 @@ class Lifetime(NamedTuple):
     take_called: float
     take_returned: float
 
-    def taken_by(self, part: Partition, take: int) -> "Lifetime":
+    def taken_by(self, part: Partition, take: int) -> Lifetime:
         """Return the lifetime with a take that never returned, or with `NO_TAKE`."""
         called = inf if take == NO_TAKE else part.called.item(take)
         return self._replace(take=take, take_called=called, take_returned=inf)

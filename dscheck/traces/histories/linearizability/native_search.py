@@ -76,12 +76,12 @@ def search_natively(
 class NativeTrials:
     """Tests many relaxations of one object's history, whose calls are translated only once."""
 
-    def __init__(self, library: "ctypes.CDLL", histories: ObjectHistories) -> None:
+    def __init__(self, library: ctypes.CDLL, histories: ObjectHistories) -> None:
         self._library = library
         self._histories = histories
 
     @staticmethod
-    def of(part: Partition) -> "NativeTrials | None":
+    def of(part: Partition) -> NativeTrials | None:
         """Return None if the history is very short, or if the native search does not apply."""
         if len(part) < NATIVE_FROM or (histories := _encode([part])) is None or (library := native_library()) is None:
             return None

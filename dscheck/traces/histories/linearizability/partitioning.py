@@ -92,13 +92,13 @@ class Partition:
         returned = np.flatnonzero(self.ends != NEVER)
         return returned[np.argsort(self.ends[returned], kind="stable")]
 
-    def select(self, indices: Numbers) -> "Partition":
+    def select(self, indices: Numbers) -> Partition:
         """Return the history of the operations at some ascending indices."""
         return replace(
             self, operations=self.operations.select(indices), kinds=self.kinds[indices], ends=self.ends[indices]
         )
 
-    def prefix(self, end: float) -> "tuple[Partition, Numbers]":
+    def prefix(self, end: float) -> tuple[Partition, Numbers]:
         """Return the history up to a position, and the indices that its operations have here.
 
         An operation that is still open keeps the result that it returned later, but need not have taken effect. If it
@@ -108,7 +108,7 @@ class Partition:
         indices = np.flatnonzero((self.ends <= end) | (is_open & ~self.where(self.object.keeps_state)))
         return replace(self, ends=np.where(is_open, NEVER, self.ends)).select(indices), indices
 
-    def with_call(self, index: int, call: Call) -> "Partition":
+    def with_call(self, index: int, call: Call) -> Partition:
         """Return the history with another call for one operation."""
         used, codes = self.distinct_calls
         calls = used if call in used else [*used, call]

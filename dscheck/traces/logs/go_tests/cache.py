@@ -44,7 +44,7 @@ class GoCache:
         self._noticed: dict[str, str] = {}  # the entries of `files` that can be searched
         self._adopted: set[str] = set()  # the files whose `_replays` come from a trace
 
-    def watching(self) -> AbstractContextManager["GoCache"]:
+    def watching(self) -> AbstractContextManager[GoCache]:
         """See all files that are opened within the block."""
         return assigned(FILE_WATCHER, self)
 

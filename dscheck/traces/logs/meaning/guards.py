@@ -147,7 +147,7 @@ class Guards:
     """
 
     def __init__(
-        self, mapping: FieldMapping, skipped: SkippedLines, spellings: "Spellings", *, is_service_log: bool
+        self, mapping: FieldMapping, skipped: SkippedLines, spellings: Spellings, *, is_service_log: bool
     ) -> None:
         self.spellings = spellings
         self.writers = _NodeWriters(spellings, is_stated=_states_envelope_as_node(mapping))

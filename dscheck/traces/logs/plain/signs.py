@@ -75,7 +75,7 @@ class Signs(NamedTuple):
             return True
         return bool(_COMPOUND_TERM.search(text)) or not (_NODE.search(text) or _CONTAINER.match(text))
 
-    def of_own_events(self) -> "Signs":
+    def of_own_events(self) -> Signs:
         """Return the signs in those lines that have own fields."""
         if not self.has_own_fields:
             return Signs("")

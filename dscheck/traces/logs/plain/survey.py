@@ -85,7 +85,7 @@ class Column(NamedTuple):
         """Return the distinct values of some records, as text."""
         return {str(self.values[row]) for row in rows if row in self.values}
 
-    def follows(self, other: "Column") -> bool:
+    def follows(self, other: Column) -> bool:
         """Return whether it varies, but only where another column does, as a host does with the files."""
         pairs = {(other.values.get(row), str(value)) for row, value in self.values.items()}
         return len(dict(pairs)) == len(pairs) and len(self.names_at(self.values)) > 1
@@ -114,7 +114,7 @@ class Events(NamedTuple):
         """Return the names with one meaning, as they are logged."""
         return [value for value, name in self.names.items() if name.meaning is meaning]
 
-    def joined_with(self, other: "Events") -> "Events":
+    def joined_with(self, other: Events) -> Events:
         """Return one column for these names and those under another key. A record with both keeps the known name."""
         known = {row: other.column.values[row] for row in other.rows()}
         column = self.column._replace(

@@ -105,8 +105,8 @@ _BY_NAME = {reader.name: reader for reader in READERS}
 
 
 def exported_lines(
-    name: str, options: ReadOptions, *, keeps_wrappers: bool = False, select: "RecordSelection | None" = None
-) -> "LineReader":
+    name: str, options: ReadOptions, *, keeps_wrappers: bool = False, select: RecordSelection | None = None
+) -> LineReader:
     """Return the function that yields the messages of one of the `EXPORTS`."""
     arguments: dict[str, dict[str, Any]] = {
         "cloudwatch": {"defaults": options.times},

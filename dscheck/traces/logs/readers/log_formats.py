@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 def entry_reader(
-    source: Source, form: str, options: ReadOptions, skipped: SkippedLines, select: "RecordSelection | None" = None
+    source: Source, form: str, options: ReadOptions, skipped: SkippedLines, select: RecordSelection | None = None
 ) -> EntryReader:
     """Return the reader of a source. The message of an exported record keeps all other members of that record.
 

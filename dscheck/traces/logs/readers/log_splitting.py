@@ -44,7 +44,7 @@ class Part:
 
     title: str = ""
     test: str = ""
-    parent: "Part | None" = None
+    parent: Part | None = None
     blocks: list[LineBlock] = field(default_factory=list)
     opening: str = ""
     is_mixed: bool = False
@@ -55,7 +55,7 @@ class Part:
         if lines:
             self.blocks.append(LineBlock("\n".join(lines).encode() + b"\n", first_line, len(lines)))
 
-    def ancestors(self) -> Iterator["Part"]:
+    def ancestors(self) -> Iterator[Part]:
         """Yield the parts of the enclosing tests."""
         part = self
         while part.parent is not None:

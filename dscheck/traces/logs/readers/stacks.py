@@ -72,7 +72,7 @@ def _has_checked_events(trace: Trace, options: ReadOptions) -> bool:
     return any(one.role or one.holds is not None or one.kind != "internal" or one.vector for one in trace.events)
 
 
-def _systems(stack: "_PrefixedStack | _ExportedStack") -> dict[str, list[str]]:
+def _systems(stack: _PrefixedStack | _ExportedStack) -> dict[str, list[str]]:
     """Return the containers of each known system whose named mapping covers all events in their first lines."""
     services = defaultdict(list)
     for container, head in stack.heads.items():

@@ -172,7 +172,7 @@ class MatchedLines:
         self._may_be_kept[: self._first_count] = True
 
     @classmethod
-    def of_log(cls, log: MatchedLog, files: int) -> "MatchedLines":
+    def of_log(cls, log: MatchedLog, files: int) -> MatchedLines:
         """Return the lines that the words of `--word` have matched."""
         table = RecordTable([line for line in log.lines if line.word])
         names = Numbering()

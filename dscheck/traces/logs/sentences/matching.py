@@ -107,7 +107,7 @@ class Line:
         """Return all that may differ between the lines of one word."""
         return {**self.record, **self.dropped, TEXT: self.text, AFTER_PEER: self.after_peer}
 
-    def with_parts(self, number: int, parts: Mapping[str, Any]) -> "Line":
+    def with_parts(self, number: int, parts: Mapping[str, Any]) -> Line:
         """Return another line, which differs in some of the `parts`."""
         line = Line(number, self.word, {key: parts.get(key, value) for key, value in self.record.items()})
         line.dropped = self.dropped and {key: parts.get(key, value) for key, value in self.dropped.items()}

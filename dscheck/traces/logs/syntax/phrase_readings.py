@@ -30,7 +30,7 @@ class PhraseReading(NamedTuple):
     def __hash__(self) -> int:
         return hash((len(self.marks), len(self.spaces), len(self.splits), len(self.continued)))
 
-    def joined(self, other: "PhraseReading") -> "PhraseReading":
+    def joined(self, other: PhraseReading) -> PhraseReading:
         """Return a reading with the answers of both. Those of the other take precedence."""
         return PhraseReading(
             {**self.marks, **other.marks},

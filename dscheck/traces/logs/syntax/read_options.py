@@ -122,15 +122,15 @@ class ReadOptions:
     run: RunContext = RunContext()
     part: FilePart = FilePart()
 
-    def with_needs(self, **changes: Any) -> "ReadOptions":
+    def with_needs(self, **changes: Any) -> ReadOptions:
         """Return a copy in which some fields of `needs` are replaced."""
         return replace(self, needs=replace(self.needs, **changes))
 
-    def with_run(self, **changes: Any) -> "ReadOptions":
+    def with_run(self, **changes: Any) -> ReadOptions:
         """Return a copy in which some fields of `run` are replaced."""
         return replace(self, run=replace(self.run, **changes))
 
-    def with_part(self, **changes: Any) -> "ReadOptions":
+    def with_part(self, **changes: Any) -> ReadOptions:
         """Return a copy in which some fields of `part` are replaced."""
         return replace(self, part=replace(self.part, **changes))
 

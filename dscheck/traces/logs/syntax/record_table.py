@@ -36,8 +36,8 @@ class Cut(NamedTuple):
     suffix: str = ""
     convert: Conversion | None = None
     is_escaped: bool = False
-    own_time: "Cut | None" = None
-    rest: "Cut | None" = None
+    own_time: Cut | None = None
+    rest: Cut | None = None
 
     @property
     def parts(self) -> list[str]:

@@ -41,7 +41,7 @@ class Combination(NamedTuple):
     """Selects the lines that all parts select, or else those that any part selects."""
 
     needs_all: bool
-    parts: tuple["Query", ...]
+    parts: tuple[Query, ...]
 
 
 Query = Word | Combination

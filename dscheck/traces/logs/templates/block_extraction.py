@@ -91,7 +91,7 @@ class BlockExtractor:
                 yield from (wanted or all_lines)([block])
             self._file.table.flush()
 
-    def selected_records(self, export: "Export") -> Iterator["Record"]:
+    def selected_records(self, export: Export) -> Iterator[Record]:
         """Like `selected_lines`, for the records of an export."""
         from dscheck.traces.logs.readers.export_blocks import ExportBlock, payloads_of
 
@@ -116,7 +116,7 @@ class BlockExtractor:
             yield from (batch[at] for at, _ in self._read_block(block, printed))
             self._file.table.flush(numbers)
 
-    def _watch_labels(self, block: "ExportBlock") -> None:
+    def _watch_labels(self, block: ExportBlock) -> None:
         """Make the records irregular that have new labels, or in whose labels an unmatched template may match."""
         for template in (None, *self._file.templates):
             word = max(template.words, key=len, default="") if template else ""
@@ -289,7 +289,7 @@ class BlockExtractor:
         self._file.event_count += len(indices)
 
 
-def selected_records(file: Extraction, export: "Export") -> Iterator["Record"]:
+def selected_records(file: Extraction, export: Export) -> Iterator[Record]:
     """Yield the records of an export that must be read one by one."""
     return BlockExtractor(file).selected_records(export)
 

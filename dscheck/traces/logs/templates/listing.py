@@ -129,7 +129,7 @@ def _with_distinct_names(found: list[Listed]) -> Iterator[Listed]:
             yield listed
 
 
-def _fields(kinds: Iterable["_Kind"]) -> tuple[str, ...]:
+def _fields(kinds: Iterable[_Kind]) -> tuple[str, ...]:
     """Return the keys of some entries, except those of the time, the level and the message."""
     keys = dict.fromkeys(key for kind in kinds for key in kind.keys)
     return tuple(

@@ -174,7 +174,7 @@ class PrintedLines:
             return line._replace(names=tuple(map(intern, self._names(text, message))), message=LocatedMessage(message))
         return line
 
-    def within(self, numbers: LineNumbers) -> "PrintedLines":
+    def within(self, numbers: LineNumbers) -> PrintedLines:
         """Return the lines that have these numbers."""
         start = bisect_left(self.lines, numbers.extent.start, key=lambda line: line.number)
         stop = bisect_left(self.lines, numbers.extent.stop, key=lambda line: line.number)

@@ -94,15 +94,15 @@ class RuleReading:
     # --- Other readings ---
 
     @cached_property
-    def fine(self) -> "RuleReading | None":
+    def fine(self) -> RuleReading | None:
         """The reading that takes whole seconds as exact, unless this one does."""
         return None if self.trace is self._fine_trace else self._derived(self._assumed_aliases, is_fine=True)
 
-    def with_aliases(self, aliases: Aliases) -> "RuleReading":
+    def with_aliases(self, aliases: Aliases) -> RuleReading:
         """Return a reading in which some unclear values stand for the given nodes."""
         return self._derived(aliases, is_fine=False)
 
-    def _derived(self, aliases: Aliases | None, *, is_fine: bool) -> "RuleReading":
+    def _derived(self, aliases: Aliases | None, *, is_fine: bool) -> RuleReading:
         trace = self._fine_trace
         return RuleReading(
             self.rules, trace, self.facts, is_finished=self._is_finished, is_fine=is_fine, assumed_aliases=aliases

@@ -18,7 +18,7 @@ class Truth(NamedTuple):
     sure: Column
     possible: Column
 
-    def negated(self) -> "Truth":
+    def negated(self) -> Truth:
         """Return the truth of the negation."""
         return Truth(sure=~self.possible, possible=~self.sure)
 
@@ -29,7 +29,7 @@ class Bounds(NamedTuple):
     low: Column
     high: Column
 
-    def equals(self, other: "Bounds") -> Truth:
+    def equals(self, other: Bounds) -> Truth:
         """Compare with `==`."""
         if self.low is self.high and other.low is other.high:
             equal = self.low == other.low
@@ -37,49 +37,49 @@ class Bounds(NamedTuple):
         sure = (self.low == other.high) & (self.high == other.low)
         return Truth(sure, possible=(self.low <= other.high) & (other.low <= self.high))
 
-    def is_below(self, other: "Bounds") -> Truth:
+    def is_below(self, other: Bounds) -> Truth:
         """Compare with `<`. NaN decides nothing."""
         return Truth(sure=self.high < other.low, possible=~(self.low >= other.high))
 
-    def plus(self, other: "Bounds") -> "Bounds":
+    def plus(self, other: Bounds) -> Bounds:
         """Return the bounds of the sum."""
         return Bounds(self.low + other.low, self.high + other.high)
 
-    def minus(self, other: "Bounds") -> "Bounds":
+    def minus(self, other: Bounds) -> Bounds:
         """Return the bounds of the difference."""
         return Bounds(self.low - other.high, self.high - other.low)
 
-    def times(self, other: "Bounds") -> "Bounds":
+    def times(self, other: Bounds) -> Bounds:
         """Return the bounds of the product."""
         products = np.broadcast_arrays(*(x * y for x in self for y in other))
         return Bounds(np.min(products, axis=0), np.max(products, axis=0))
 
-    def times_sign(self, other: "Bounds") -> "Bounds":
+    def times_sign(self, other: Bounds) -> Bounds:
         """Return the bounds of the product with the sign of a divisor. There are none if that may be 0."""
         signed = self.where(other.low > 0, self.negated())
         return signed.unknown_where((other.low <= 0) & (other.high >= 0))
 
-    def greater(self, other: "Bounds") -> "Bounds":
+    def greater(self, other: Bounds) -> Bounds:
         """Return the bounds of the maximum."""
         return Bounds(np.maximum(self.low, other.low), np.maximum(self.high, other.high))
 
-    def lesser(self, other: "Bounds") -> "Bounds":
+    def lesser(self, other: Bounds) -> Bounds:
         """Return the bounds of the minimum."""
         return Bounds(np.minimum(self.low, other.low), np.minimum(self.high, other.high))
 
-    def negated(self) -> "Bounds":
+    def negated(self) -> Bounds:
         """Return the bounds of the negative."""
         return Bounds(-self.high, -self.low)
 
-    def where(self, rows: Column, otherwise: "Bounds") -> "Bounds":
+    def where(self, rows: Column, otherwise: Bounds) -> Bounds:
         """Keep these bounds in the marked rows, and take others in the rest."""
         return Bounds(np.where(rows, self.low, otherwise.low), np.where(rows, self.high, otherwise.high))
 
-    def unknown_where(self, rows: Column) -> "Bounds":
+    def unknown_where(self, rows: Column) -> Bounds:
         """Drop the bounds of the marked rows."""
         return Bounds(-UNBOUNDED, UNBOUNDED).where(rows, self)
 
-    def rounded(self, decimals: int) -> "Bounds":
+    def rounded(self, decimals: int) -> Bounds:
         """Undo the errors of floats, given the decimal places of the exact value.
 
         Bounds that are too large for that are widened by their error, and NaN becomes unbounded.

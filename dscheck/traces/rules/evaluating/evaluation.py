@@ -96,10 +96,10 @@ class _Batch(NamedTuple):
     blocks: Blocks
     condition: Term
 
-    def at(self, pairs: Column) -> "_Batch":
+    def at(self, pairs: Column) -> _Batch:
         return _Batch(self.rows[pairs], self.blocks.at(pairs), self.condition)
 
-    def split(self) -> "_Batch":
+    def split(self) -> _Batch:
         children, sizes = self.blocks.split()
         return _Batch(np.repeat(self.rows, sizes), children, self.condition)
 

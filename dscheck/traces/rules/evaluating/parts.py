@@ -47,16 +47,16 @@ class Part:
     lowering: FormulaLowering
     run: Evaluation
 
-    def at(self, node: syntax.Expression) -> "Part":
+    def at(self, node: syntax.Expression) -> Part:
         """Return another expression in the same scope."""
         return replace(self, node=node)
 
-    def resolved(self) -> "Part":
+    def resolved(self) -> Part:
         """Expand a constant, a parameter or a call."""
         node, scope = self.lowering.resolved(self.node, self.scope)
         return replace(self, node=node, scope=scope)
 
-    def bound(self, variable: Variable, events: Numbers) -> "Part":
+    def bound(self, variable: Variable, events: Numbers) -> Part:
         """Bind a variable to the first of some events."""
         return replace(self, bindings=extended(self.run, self.bindings, variable, events[:1]))
 

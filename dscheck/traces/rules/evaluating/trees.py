@@ -97,11 +97,11 @@ class Blocks(NamedTuple):
             return exactly(self.least(key))
         return Bounds(self.least(key), self.greatest(key))
 
-    def at(self, rows: Column) -> "Blocks":
+    def at(self, rows: Column) -> Blocks:
         """Return the blocks of some rows, given as indices, a mask or a slice."""
         return Blocks(self.tree, self.level, self.blocks[rows])
 
-    def split(self) -> tuple["Blocks", Numbers]:
+    def split(self) -> tuple[Blocks, Numbers]:
         """Return the children of all blocks, and how many each block has."""
         children = self.tree.children[self.level]
         firsts = children[self.blocks]

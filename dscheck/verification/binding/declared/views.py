@@ -142,7 +142,7 @@ class DeclaredRun:
                 unnamed.setdefault(event.place.file, event)
         return next((event for file, event in unnamed.items() if len(writers[file]) > 1), None)
 
-    def without(self, dropped: Iterable[Event]) -> "DeclaredRun":
+    def without(self, dropped: Iterable[Event]) -> DeclaredRun:
         """Return the run in which some of the `translated` events have no `as`."""
         keys = {(event.node, event.seq) for event in dropped}
         origins = self._origins.copy()

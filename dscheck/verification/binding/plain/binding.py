@@ -176,7 +176,7 @@ class Binding:
             any(row.is_of_resource for name, row in CHECKED_MEANINGS.items() if name in meanings) and not asks_for_locks
         )
 
-    def under(self, suggestion: Suggestion) -> "Binding":
+    def under(self, suggestion: Suggestion) -> Binding:
         """Return the binding that the options of a suggestion would give."""
         other = Binding(self.containers, suggestion.applied_to(self.options))
         other.sample = self.sample
@@ -190,7 +190,7 @@ class Binding:
                 one for file, own in lines if own for one in records_at(file, self.containers[file], self.files, own)
             ]
 
-    def with_records(self, places: Collection[Place]) -> "Binding":
+    def with_records(self, places: Collection[Place]) -> Binding:
         """Return the binding whose sample also has the records at some places."""
         if self.has_all_records or not places:
             return self

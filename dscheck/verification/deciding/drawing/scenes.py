@@ -43,8 +43,8 @@ class Scene:
     events: Events
     messages: Sequence[tuple[int, int]]
     blamed: Mapping[int, str] = field(default_factory=dict)
-    run: "MatchedRun | None" = None
-    matched: Sequence["MatchedMessage"] = ()
+    run: MatchedRun | None = None
+    matched: Sequence[MatchedMessage] = ()
 
     @property
     def is_overview(self) -> bool:
@@ -104,7 +104,7 @@ def overview_of(trace: Trace, line: int) -> Scene:
     return Scene(trace, events, list(_messages(events)) or list(_inferred_messages(events)))
 
 
-def _run_of(finding: TraceFinding, trace: Trace, core: Iterable[int]) -> "MatchedRun | None":
+def _run_of(finding: TraceFinding, trace: Trace, core: Iterable[int]) -> MatchedRun | None:
     """Return the execution behind a rejection by a spec, if that has numbered the events as `trace` does."""
     run = cast("MatchedRun | None", working_data(finding).matched_run)
     if run is None or len(run.events) != len(trace.events):

@@ -38,7 +38,7 @@ class _Paired(NamedTuple):
 
     start: int
     end: int
-    message: "MatchedMessage"
+    message: MatchedMessage
 
 
 def diagram_of(scene: Scene, title: str, *, with_holds: bool = False) -> Diagram | None:
@@ -144,7 +144,7 @@ def _times_on_one_axis(scene: Scene, order: Sequence[int]) -> dict[int, str]:
 
 
 def _in_flight(
-    run: "MatchedRun", matched: Sequence["MatchedMessage"], place: Mapping[int, int], lanes: tuple[str, ...]
+    run: MatchedRun, matched: Sequence[MatchedMessage], place: Mapping[int, int], lanes: tuple[str, ...]
 ) -> Iterator[Arrow]:
     """Yield the recorded sends that are still in flight when the whole trace is matched."""
     if not run.is_whole:

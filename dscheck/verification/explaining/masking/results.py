@@ -127,7 +127,7 @@ def _texts_at(file: str, numbers: set[int]) -> Iterator[str]:
                 yield from (f"{name.strip()}={cell!r}" for name, cell in zip(columns, cells, strict=False))
 
 
-def _rewritten(value: Any, masker: "Masker", *, is_quotation: bool) -> Any:
+def _rewritten(value: Any, masker: Masker, *, is_quotation: bool) -> Any:
     """Mask a value. If it has no secret, return the same object."""
     match value:
         case Enum() | Place():
@@ -150,7 +150,7 @@ def _rewritten(value: Any, masker: "Masker", *, is_quotation: bool) -> Any:
     return _rewritten_record(value, masker, is_quotation=is_quotation) if is_dataclass(value) else value
 
 
-def _rewritten_record(value: Any, masker: "Masker", *, is_quotation: bool) -> Any:
+def _rewritten_record(value: Any, masker: Masker, *, is_quotation: bool) -> Any:
     changes = {}
     for name in _logged_fields(value):
         old = getattr(value, name)
@@ -159,7 +159,7 @@ def _rewritten_record(value: Any, masker: "Masker", *, is_quotation: bool) -> An
     return replace(value, **changes) if changes else value
 
 
-def _rewritten_mapping(mapping: Mapping[Any, Any], masker: "Masker") -> Mapping[Any, Any]:
+def _rewritten_mapping(mapping: Mapping[Any, Any], masker: Masker) -> Mapping[Any, Any]:
     result = {}
     for key, value in mapping.items():
         is_secret = isinstance(value, str) and masker.is_secret(str(key), value)
@@ -168,7 +168,7 @@ def _rewritten_mapping(mapping: Mapping[Any, Any], masker: "Masker") -> Mapping[
     return mapping if result == mapping else result
 
 
-def _with_text(original: str, text: str, masker: "Masker") -> str:
+def _with_text(original: str, text: str, masker: Masker) -> str:
     """Return a text of the same class as another, such as `Doubt`, with its attributes masked too."""
     copy = str.__new__(type(original), text)
     for kind in type(original).__mro__:
@@ -177,7 +177,7 @@ def _with_text(original: str, text: str, masker: "Masker") -> str:
     return copy
 
 
-def _noting_hidden_difference(finding: TraceFinding, masker: "Masker") -> TraceFinding:
+def _noting_hidden_difference(finding: TraceFinding, masker: Masker) -> TraceFinding:
     """Say so if masking makes two values of an explanation look the same."""
     if finding.outcome is TraceOutcome.ACCEPTED:
         return finding

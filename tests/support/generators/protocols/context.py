@@ -48,7 +48,7 @@ class Type(NamedTuple):
 
     kind: str
     text: str
-    parts: tuple["Type", ...] = ()
+    parts: tuple[Type, ...] = ()
 
 
 BOOL = Type("bool", "bool")

@@ -40,7 +40,7 @@ class Argument(NamedTuple):
     value: Any
     expression: syntax.Expression
     type: syntax.Type | None
-    caller: "Evaluator"
+    caller: Evaluator
 
 
 class Local(NamedTuple):

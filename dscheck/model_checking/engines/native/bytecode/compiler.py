@@ -69,7 +69,7 @@ def compile_system(
     system: System,
     queries: Queries,
     initial: Sequence[State],
-    symmetry: "Symmetry | None" = None,
+    symmetry: Symmetry | None = None,
     precedences: Sequence[Precedence] = (),
     *,
     splits: bool = True,
@@ -116,7 +116,7 @@ class _Compiler(Rules):
         self,
         formulas: Formulas,
         initial: Sequence[State],
-        symmetry: "Symmetry | None",
+        symmetry: Symmetry | None,
         precedences: Sequence[Precedence],
     ) -> Parts:
         """Append everything to `code`, and return where it is."""
@@ -332,7 +332,7 @@ class _Compiler(Rules):
         self.instances += move.instances(self._system, process)
         return self._put(channel, message, len(move.rules), *range(first, len(self.instances)))
 
-    def _symmetry(self, symmetry: "Symmetry", *, fair: bool) -> tuple[int, int]:
+    def _symmetry(self, symmetry: Symmetry, *, fair: bool) -> tuple[int, int]:
         """Compile the list of all permutations, or else the lists of transpositions."""
         from dscheck.model_checking.engines.reductions.permuted_times import owned_variables
 
@@ -348,7 +348,7 @@ class _Compiler(Rules):
             if is_zone(domain) and shapes[slot]:
                 shapes[slot] = self._do("zone", self._places(inner_domains(domain)[0], process_id))
 
-        def permutation(renaming: "Renaming") -> int:
+        def permutation(renaming: Renaming) -> int:
             if self._system.timing is not None:  # These numbers are negative, and index backwards from `ids`.
                 owned = owned_variables(self._system.timing, renaming.ids)
                 self._put(*(owned.get(old, old) for old in range(min(owned), 0)))
@@ -361,7 +361,7 @@ class _Compiler(Rules):
             return renamings, self._put(len(rows), *rows, len(symmetry.sizes), *symmetry.sizes.values())
         return renamings, self._list(rows)
 
-    def _cell_moves(self, renaming: "Renaming") -> Iterator[tuple[int, int, int]]:
+    def _cell_moves(self, renaming: Renaming) -> Iterator[tuple[int, int, int]]:
         """Yield each cell that may change, the cell that it comes from, and the number of later cells of its set."""
         from dscheck.model_checking.engines.reductions.permutations import inverse
 

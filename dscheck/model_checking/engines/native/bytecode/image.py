@@ -36,8 +36,8 @@ class Image(NamedTuple):
     """`struct image` of `runtime/c/program/program.h`. The same system always gives the same image."""
 
     parts: Parts
-    code: "array[int]"
-    constants: "array[int]"
+    code: array[int]
+    constants: array[int]
     zone_slot: int = 0
     ranks: int = 0
     times: int = 0
@@ -45,7 +45,7 @@ class Image(NamedTuple):
     vote_inboxes: int = 0
     cache_places: tuple[int, ...] = ()  # of the words of `code` that have the number of a cached value
 
-    def code_without_caches(self) -> "array[int]":
+    def code_without_caches(self) -> array[int]:
         """Return the code without the numbers of cached values. They affect no state, and so no checkpoint."""
         code = self.code[:]
         for place in self.cache_places:
@@ -76,7 +76,7 @@ class Image(NamedTuple):
         return "\n".join(lines) + "\n"
 
 
-def _c_array(name: str, numbers: "array[int]") -> list[str]:
+def _c_array(name: str, numbers: array[int]) -> list[str]:
     texts = [f"{number:#x}," if number >> 24 else f"{number}," for number in numbers or [0]]
     starts = range(0, len(texts), _NUMBERS_PER_LINE)
     rows = [f"    /* {start:5} */ {' '.join(texts[start : start + _NUMBERS_PER_LINE])}" for start in starts]

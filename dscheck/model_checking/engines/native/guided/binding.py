@@ -77,6 +77,6 @@ def declare_functions(library: CDLL) -> CDLL:
     return library
 
 
-def uint32_array(numbers: Sequence[int]) -> "Array[c_uint32]":
+def uint32_array(numbers: Sequence[int]) -> Array[c_uint32]:
     """Return a C array, which lives as long as a struct that points to it."""
     return (c_uint32 * len(numbers))(*numbers)

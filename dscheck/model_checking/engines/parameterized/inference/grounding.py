@@ -26,10 +26,10 @@ class Formula:
     """A parsed SMT-LIB term. For a quantifier or count, `bound` maps its variables to their sorts."""
 
     __slots__ = ("bound", "head", "leaves", "parts")
-    parts: tuple["Formula", ...]
+    parts: tuple[Formula, ...]
     head: str
 
-    def __init__(self, head: str, parts: tuple["Formula", ...]) -> None:
+    def __init__(self, head: str, parts: tuple[Formula, ...]) -> None:
         binders = parts[0].parts if parts and head in {"exists", COUNT} else ()
         self.bound = {child.head: child.parts[0].head for child in binders}
         self.head, self.parts = head, parts[1:] if self.bound else parts

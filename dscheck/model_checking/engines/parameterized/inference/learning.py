@@ -66,7 +66,7 @@ def infer_invariant(obligations: Obligations) -> list[Clause]:
         raise NotProved(f"no inductive invariant was found, because {reason}") from None
 
 
-def _confirmed_clauses(obligations: Obligations, inference: "_Inference") -> list[Clause]:
+def _confirmed_clauses(obligations: Obligations, inference: _Inference) -> list[Clause]:
     for size_pair in (
         *_INITIAL_SIZES,
         *(sizes for sizes in _LATER_SIZES[:2] if len(inference.instance(sizes).state) <= _SMALL_INSTANCE),
@@ -98,7 +98,7 @@ def _confirmed_clauses(obligations: Obligations, inference: "_Inference") -> lis
     raise NotProved(f"{problem}z3 does not confirm for every size that {gap}; another `invariant` may help")
 
 
-def _later_sizes(vocabulary: Vocabulary, inference: "_Inference") -> Iterator[tuple[int, int]]:
+def _later_sizes(vocabulary: Vocabulary, inference: _Inference) -> Iterator[tuple[int, int]]:
     has_open_range = any(map(vocabulary.is_open_range, vocabulary.sizes))
     if has_open_range and len(inference.instance(_LATER_SIZES[1]).state) <= _SMALL_INSTANCE:
         yield _LONG_RANGES

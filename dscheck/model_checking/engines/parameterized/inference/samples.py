@@ -40,7 +40,7 @@ class States(dict[int, int]):
         self[wire] = mask
         return mask
 
-    def violating(self, move: Move) -> tuple["States", "States"] | None:
+    def violating(self, move: Move) -> tuple[States, States] | None:
         """Return a safe state from which a random execution of the step fails or violates an invariant.
 
         The second result is its successor, or the same state if the step fails.
@@ -55,7 +55,7 @@ class States(dict[int, int]):
         first = some & -some
         return self.one_of(first), (self if now[move.fails] & first else after).one_of(first)
 
-    def one_of(self, some: int) -> "States":
+    def one_of(self, some: int) -> States:
         """Return a batch with only the first state of a mask."""
         return States(
             self.instance, (int(bool(self[wire] & some & -some)) for wire in self.instance.state), 1, self._random

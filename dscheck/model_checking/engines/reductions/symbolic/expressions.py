@@ -51,7 +51,7 @@ class Scope(NamedTuple):
     old: Local
     names: Mapping[str, tuple[Term, Domain]]
 
-    def bind(self, name: str, value: Term, domain: Domain) -> "Scope":
+    def bind(self, name: str, value: Term, domain: Domain) -> Scope:
         """Return this scope with an additional binding."""
         return self._replace(names={**self.names, name: (value, domain)})
 

@@ -32,7 +32,7 @@ class FrameFields:
     locals: tuple[Expression, ...]  # in the order of `Frame.local_names`
 
     @staticmethod
-    def of(frame: Bound) -> "FrameFields":
+    def of(frame: Bound) -> FrameFields:
         """Return the fields of the frame that a name stands for."""
         has_returned, result, *local_values = fields_of(frame)
         return FrameFields(has_returned, result, tuple(local_values))

@@ -64,7 +64,7 @@ def within_property(lowering: Lowering, item: syntax.Progress) -> Property:
     return replace(leads_to, condition=condition, text=text, instances=(), origin=TimeLimit(leads_to.instances))
 
 
-def observe(lowering: Lowering, deadlines: "Deadlines", ticks: "Fraction") -> Iterator[If]:
+def observe(lowering: Lowering, deadlines: Deadlines, ticks: Fraction) -> Iterator[If]:
     """Yield the effects that start and stop the deadlines at the end of a step."""
     from dscheck.model_checking.model.lowering.encodings.deadlines import number
 
@@ -83,7 +83,7 @@ def observe(lowering: Lowering, deadlines: "Deadlines", ticks: "Fraction") -> It
             yield If(instance.right, (stop,), (If(conjunction(instance.left, is_new), (start,), ()),))
 
 
-def commit_noting_overdue(lowering: Lowering, deadlines: "Deadlines") -> Effects:
+def commit_noting_overdue(lowering: Lowering, deadlines: Deadlines) -> Effects:
     """Return the effects that update the zone, find the overdue instances in it, and remove their deadlines."""
     keys = [
         deadlines.key(key_kind(name), *values)

@@ -63,13 +63,13 @@ class ProcessStep:
     torn_body: Effects
     sends: int
 
-    def varied(self, condition: Expression, first: Effects, fault_variant: FaultVariant) -> "ProcessStep":
+    def varied(self, condition: Expression, first: Effects, fault_variant: FaultVariant) -> ProcessStep:
         """Return a variant with an additional guard condition and effects that run first."""
         guard = _with_condition(self.rule.guard, condition)
         rule = replace(self.rule, guard=guard, body=(*first, *self.rule.body), fault_variant=fault_variant)
         return ProcessStep(rule, _with_condition(self.torn_guard, condition), (*first, *self.torn_body), self.sends)
 
-    def followed_by(self, last: Effects) -> "ProcessStep":
+    def followed_by(self, last: Effects) -> ProcessStep:
         """Return the step with effects that run after its body."""
         return replace(self, rule=replace(self.rule, body=(*self.rule.body, *last)), torn_body=(*self.torn_body, *last))
 

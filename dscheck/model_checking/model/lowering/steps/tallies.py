@@ -87,7 +87,7 @@ def tallied_steps(lowering: Lowering, info: ProcessInfo) -> Iterator[ProcessStep
             yield from _deliveries(lowering, mail, quorums)
 
 
-def _deliveries(lowering: Lowering, mail: Mailbox, quorums: list["_TalliedQuorum"]) -> Iterator[ProcessStep]:
+def _deliveries(lowering: Lowering, mail: Mailbox, quorums: list[_TalliedQuorum]) -> Iterator[ProcessStep]:
     delivery = vote_delivery(lowering, mail)
     message = Bound("message", delivery.parameters[2].domain)
 

@@ -91,7 +91,7 @@ def _handlers_of_sends(rule: Rule) -> Iterator[str]:
                 yield from (f"`on {kind}` of {end.process}" for end in ends if isinstance(end, Id))
 
 
-def deadlines_of(lowering: Lowering) -> "Deadlines | None":
+def deadlines_of(lowering: Lowering) -> Deadlines | None:
     """Return the keys and variables that the system needs for real time, or None if nothing depends on it."""
     durations = lowering.configuration.durations
     if not (durations.restricts_runs or observed(lowering)):

@@ -114,7 +114,7 @@ class FieldMapping:
                 return str(value) if isinstance(value, str) else value
         return None
 
-    def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
+    def with_groups(self, groups: Iterable[str]) -> FieldMapping:
         """Add a rule such as `lock = lock` for each group of a pattern that names a field and that no rule uses."""
         used = {rule.name for rule in self.rules} | {path.partition(".")[0] for path in self.source_paths}
         names = [name for name in groups if name in _FIELDS_OF_GROUPS and name not in used and not self.is_partial]

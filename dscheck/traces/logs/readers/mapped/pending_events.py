@@ -62,7 +62,7 @@ class PendingEvents:
         self._node_of_plan: list[int] = []
         self._columns: dict[str, tuple[Numbers, list[Any]]] = {}
 
-    def add(self, indices: Numbers, plan: "EventPlan", columns: Mapping[str, CodedColumn]) -> None:
+    def add(self, indices: Numbers, plan: EventPlan, columns: Mapping[str, CodedColumn]) -> None:
         """Make some lines copies, whose events have the attributes in `columns`."""
         if plan not in self._plans:
             self._node_of_plan.append(self._nodes[plan.event.node])

@@ -389,7 +389,7 @@ def _depths(spans: list[Span]) -> dict[str, int]:
 
 
 def _span_events(
-    spans: list[Span], messages: "_Messages", states: Mapping[Moment, Mapping[str, Any]]
+    spans: list[Span], messages: _Messages, states: Mapping[Moment, Mapping[str, Any]]
 ) -> Iterator[tuple[tuple[int, int, int], dict[str, Any], Place]]:
     """Yield the sort key, native record and location of each event.
 

@@ -53,7 +53,7 @@ def has_run_log(sources: Iterable[object]) -> bool:
     return False
 
 
-def is_meant_by(template: "Template", text: str) -> bool:
+def is_meant_by(template: Template, text: str) -> bool:
     """Return whether a template that matches a line of the runner is about it.
 
     `order` is not about the first line, nor is `clock {value}` about `clock of 2 begins`.

@@ -31,7 +31,7 @@ def with_years_of_neighbours(times: Numbers) -> Numbers | None:
     neighbours = times[previous][~has_year]
     in_leap_year = (times[~has_year] - _PLACEHOLDER_START) % YEAR
     years = neighbours.astype("datetime64[ns]").astype("datetime64[Y]")
-    candidates = np.array([_in_years(in_leap_year, years + step) for step in (-1, 0, 1)])
+    candidates = np.array([_in_years(in_leap_year, years + np.timedelta64(step, "Y")) for step in (-1, 0, 1)])
     closest = np.abs(candidates - neighbours).argmin(axis=0)
     completed = times.copy()
     completed[~has_year] = candidates[closest, np.arange(len(neighbours))]
@@ -41,7 +41,7 @@ def with_years_of_neighbours(times: Numbers) -> Numbers | None:
 def _in_years(in_leap_year: Numbers, years: Numbers) -> Numbers:
     """Return the moments of some years that have the same day and time as those since the start of a leap year."""
     starts = years.astype("datetime64[ns]").astype(np.int64)
-    ends = (years + 1).astype("datetime64[ns]").astype(np.int64)
+    ends = (years + np.timedelta64(1, "Y")).astype("datetime64[ns]").astype(np.int64)
     skips_leap_day = (ends - starts < YEAR) & (in_leap_year >= _END_OF_LEAP_DAY)
     moments: Numbers = starts + in_leap_year - DAY * skips_leap_day
     return moments

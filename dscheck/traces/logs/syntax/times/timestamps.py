@@ -99,7 +99,7 @@ class TimeDefaults:
                 return f"the time format {shortened(self.layout)} {error}"
         return ""
 
-    def over(self, other: "TimeDefaults") -> "TimeDefaults":
+    def over(self, other: TimeDefaults) -> TimeDefaults:
         """Return these values, and those of `other` where one is missing."""
         return TimeDefaults(
             self.zone or other.zone, self.year or other.year, self.unit or other.unit, self.layout or other.layout
