@@ -11,8 +11,8 @@ inputs:
     description: Additional arguments for `dscheck check`, such as --timeout 60 or --strict, separated by white space.
     default: ""
   python-version:
-    description: The version of Python that runs dscheck, 3.11 or newer. The job's own Python is not changed.
-    default: "3.12"
+    description: The version of Python that runs dscheck, 3.14 or newer. The job's own Python is not changed.
+    default: "3.15"
 outputs:
   report:
     description: The path of the JSON report, or empty if none was written.

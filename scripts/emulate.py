@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 
 from build_wheels import ROOT, build_wheel
 
-PYTHON_VERSION = "3.11"  # Python 3.12 calls functions that Wine 8 lacks.
+PYTHON_VERSION = "3.14"
 QUICK_SPECS = ("peterson", "two_phase_commit", "token_ring", "version_vectors", "cristian", "slush")
 
 Command = Sequence[str | Path]

@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - run: python -m pip install ".[docs]"
       - run: sphinx-build -W -d build/doctrees docs build/site
       - uses: actions/upload-pages-artifact@v5

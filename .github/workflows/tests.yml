@@ -11,7 +11,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        python: ["3.11", "3.15"]  # the oldest and the newest that are supported
+        python: ["3.14", "3.15"]  # the oldest and the newest that are supported
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
@@ -37,7 +37,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - run: python -m pip install -e ".[dev]"
       - run: ruff check .
       - run: ruff format --check .
@@ -62,13 +62,9 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - run: python -m pip install . pytest==7.4.0 pluggy==1.0.0
       - run: pytest -q tests/platforms
-      - name: An unsupported pytest still runs other tests
-        run: |
-          python -m pip install pytest==6.2.5
-          pytest -q tests/platforms -k doctor
   tlc:
     runs-on: ubuntu-latest
     timeout-minutes: 45
@@ -78,7 +74,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - uses: actions/setup-java@v5
         with:
           distribution: temurin

@@ -108,7 +108,7 @@ class LockClient:
             for line in self.lines:
                 self.mode = "inside"
                 self.log.receive(self.name, json.loads(line)["id"], mode=self.mode)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return  # The connection was closed locally.
 
     def _send(self, message: dict[str, str]) -> None:

@@ -13,7 +13,7 @@ That is about half of the Tseitin encoding (Plaisted and Greenbaum, "A structure
 The first of three solvers that is installed does the work:
 
     CaDiCaL          from `python-sat`, which is the extra `sat`
-    CryptoMiniSat    from `pycryptosat`, a dependency wherever it has wheels
+    CryptoMiniSat    from `pycryptosat`, which is the extra `cryptominisat`
     z3               the slowest, since it keeps neither its clauses nor what it has learned for the next query
 
 None of them watches the time or the memory: `worker` kills their process. They must only let its other threads run.
@@ -142,7 +142,7 @@ class CryptoMiniSat:
     def __init__(self) -> None:
         import pycryptosat
 
-        # Older systems get a release before 5.17, which takes no options.
+        # The release of the extra takes no options, unlike those from 5.17 on.
         if hasattr(pycryptosat, "get_option_names"):
             self._solver = pycryptosat.Solver(options=_CRYPTOMINISAT_OPTIONS)
         else:

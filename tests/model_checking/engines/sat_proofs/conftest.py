@@ -9,8 +9,8 @@ _PACKAGES = {sat.CryptoMiniSat: "pycryptosat", sat.Cadical: "pysat", sat.Z3: "z3
 
 @pytest.fixture(
     params=[
-        sat.CryptoMiniSat,
-        pytest.param(sat.Cadical, marks=pytest.mark.second_tier),
+        sat.Cadical,
+        pytest.param(sat.CryptoMiniSat, marks=pytest.mark.second_tier),
         pytest.param(sat.Z3, marks=pytest.mark.second_tier),
     ]
 )

@@ -83,7 +83,11 @@ def test_goal_may_be_an_input_that_is_in_no_clause():
 
 
 @pytest.mark.parametrize(
-    ("missing", "expected"), [(["pysat.solvers"], sat.CryptoMiniSat), (["pysat.solvers", "pycryptosat"], sat.Z3)]
+    ("missing", "expected"),
+    [
+        pytest.param(["pysat.solvers"], sat.CryptoMiniSat, marks=pytest.mark.second_tier),
+        (["pysat.solvers", "pycryptosat"], sat.Z3),
+    ],
 )
 def test_next_solver_replaces_a_missing_one(monkeypatch, missing, expected):
     if expected is sat.CryptoMiniSat:
@@ -93,10 +97,10 @@ def test_next_solver_replaces_a_missing_one(monkeypatch, missing, expected):
     assert isinstance(sat.new_backend(), expected)
 
 
-def test_query_that_cryptominisat_gives_up_is_no_answer():
-    pytest.importorskip("pycryptosat")
+def test_query_that_cryptominisat_gives_up_is_no_answer(monkeypatch):
+    solver = Mock(solve=lambda _: (None, None))
+    monkeypatch.setitem(sys.modules, "pycryptosat", Mock(Solver=Mock(return_value=solver)))
     backend = sat.CryptoMiniSat()
-    backend._solver = Mock(solve=lambda _: (None, None))
     with pytest.raises(Refused, match="gave up"):
         backend.solve(TRUE)
 
