@@ -68,7 +68,7 @@ def result_of(cost: Cost) -> tuple[str, str]:
         checks = [check for file in report["files"] for check in file["checks"]]
         states = sum(check["states"] for check in checks)
         return tally([check["outcome"] for check in checks]), f"{states:,} states"
-    except (ValueError, LookupError):
+    except ValueError, LookupError:
         print(cost.end(), file=sys.stderr)
         return FAILED, ""
 

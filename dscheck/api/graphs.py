@@ -21,7 +21,7 @@ def state_graph(
     check: str | None = None,
     constants: Mapping[str, int | bool | str] | None = None,
     max_states: int = MAX_GRAPH_STATES,
-) -> nx.MultiDiGraph:
+) -> "nx.MultiDiGraph":  # noqa: UP037 - `inspect.signature` would evaluate it
     """Return the graph of reachable states, with nodes numbered from 0 and one edge per transition.
 
     Nodes have the attributes `values` (each variable's value as a string), `initial` and `broken` (names of the
@@ -61,7 +61,7 @@ def as_networkx(graph: StateGraph) -> nx.MultiDiGraph:
     return result
 
 
-def dependency_graph(diagram: Diagram) -> nx.DiGraph:
+def dependency_graph(diagram: Diagram) -> "nx.DiGraph":  # noqa: UP037 - `inspect.signature` would evaluate it
     """Return the happens-before graph of a diagram, with edges for process order and for messages.
 
     Nodes are the indices of the events, with the attributes `name`, `lane` (the name of the process), `kind`, `values`

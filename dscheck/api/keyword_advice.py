@@ -12,7 +12,7 @@ import re
 from collections.abc import Container, Iterable
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any, TypeVar, get_args
+from typing import Any, get_args
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.options import HISTORIES, REDUCTIONS, SEARCHES, STORES
@@ -28,8 +28,6 @@ from dscheck.traces.logs.readers import READERS
 from dscheck.traces.logs.syntax.times.timestamps import TimeUnit
 from dscheck.traces.options import TICKS, IsolationLevel
 from dscheck.traces.verdict import TraceReport, TraceResult
-
-_Result = TypeVar("_Result")
 
 SWITCHES = frozenset(
     "--sends-only --session-order --durable --strict-null --strict --gaps --exact --complete --finished "  # noqa: SIM905
@@ -176,7 +174,7 @@ def _quoted(text: str) -> str:
     return json.dumps(text, ensure_ascii=False)
 
 
-def with_keywords_in(result: _Result, *fields: str, constants: str = "constants") -> _Result:
+def with_keywords_in[Result](result: Result, *fields: str, constants: str = "constants") -> Result:
     """Return a record with keywords in some of its fields, each of which holds a string or a tuple of strings."""
 
     def rewritten(value: str | tuple[str, ...]) -> str | tuple[str, ...]:
@@ -185,14 +183,14 @@ def with_keywords_in(result: _Result, *fields: str, constants: str = "constants"
         return tuple(with_keywords(text, constants) for text in value)
 
     record: Any = result
-    changed: _Result = replace(record, **{field: rewritten(getattr(result, field)) for field in fields})
+    changed: Result = replace(record, **{field: rewritten(getattr(result, field)) for field in fields})
     return changed
 
 
-def traces_as_text_with_keywords(report: TraceReport, constants: str = "constants") -> str:
+def traces_as_text_with_keywords[Result](report: TraceReport, constants: str = "constants") -> str:
     """Render a report like `traces_as_text`, with keywords in its advice."""
 
-    def rewritten(result: _Result, *fields: str) -> _Result:
+    def rewritten(result: Result, *fields: str) -> Result:
         return with_keywords_in(result, *fields, constants=constants)
 
     def of_finding(finding: TraceFinding) -> TraceFinding:

@@ -7,14 +7,10 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from functools import wraps
-from typing import ParamSpec, TypeVar
 
 from dscheck.base.context_variables import assigned
 from dscheck.base.internal_errors import NotConfirmed, error_summary, save_traceback
 from dscheck.base.limits import DeadlineExceeded
-
-_Arguments = ParamSpec("_Arguments")
-_Result = TypeVar("_Result")
 
 # A refuted run discredits the verdict itself, and the callers handle limits.
 PROPAGATED: tuple[type[Exception], ...] = (NotConfirmed, DeadlineExceeded, MemoryError)
@@ -42,12 +38,14 @@ def explaining() -> Iterator[None]:
             )
 
 
-def explanatory(function: Callable[_Arguments, Iterable[_Result]]) -> Callable[_Arguments, tuple[_Result, ...]]:
+def explanatory[**Arguments, Result](
+    function: Callable[Arguments, Iterable[Result]],
+) -> Callable[Arguments, tuple[Result, ...]]:
     """Make a function return the items that it produces as a tuple, which ends early if it fails."""
 
     @wraps(function)
-    def guarded(*arguments: _Arguments.args, **keywords: _Arguments.kwargs) -> tuple[_Result, ...]:
-        items: list[_Result] = []
+    def guarded(*arguments: Arguments.args, **keywords: Arguments.kwargs) -> tuple[Result, ...]:
+        items: list[Result] = []
         with explaining():
             items.extend(function(*arguments, **keywords))
         return tuple(items)

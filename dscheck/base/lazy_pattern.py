@@ -17,7 +17,7 @@ class _LazyPattern:
         return attribute
 
 
-def lazy_pattern(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
+def lazy_pattern[AnyStr: (bytes, str)](pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     """Return an object with the attributes of the compiled pattern. The functions of `re` do not accept it."""
     return cast("re.Pattern[AnyStr]", _LazyPattern(pattern, flags))
 

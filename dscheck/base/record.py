@@ -16,14 +16,13 @@ from dataclasses import KW_ONLY, MISSING, Field, FrozenInstanceError, field, fie
 from functools import cache, cached_property, partial
 from operator import attrgetter
 from types import CodeType, FunctionType, SimpleNamespace
-from typing import Any, NoReturn, TypeVar, dataclass_transform
+from typing import Any, NoReturn, dataclass_transform
 
-_Class = TypeVar("_Class")
 _FEW_INSTANCES = 8  # Most classes have no more, and compiling their `__init__` would take a thirtieth of a small check.
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
-def record(declared: type[_Class]) -> type[_Class]:
+def record[Class](declared: type[Class]) -> type[Class]:
     """Turn `declared` into an immutable value class whose fields are its annotations.
 
     Supports `field`, `KW_ONLY`, `__post_init__`, `fields`, `replace` and `is_dataclass` from `dataclasses`, as
@@ -33,12 +32,12 @@ def record(declared: type[_Class]) -> type[_Class]:
 
 
 @dataclass_transform(field_specifiers=(field,))
-def mutable(declared: type[_Class]) -> type[_Class]:
+def mutable[Class](declared: type[Class]) -> type[Class]:
     """Like `record`, but fields are assignable and instances are unhashable."""
     return _build_class(declared, __hash__=None)
 
 
-def _build_class(declared: type[_Class], **methods: object) -> type[_Class]:
+def _build_class[Class](declared: type[Class], **methods: object) -> type[Class]:
     """Build the slotted class that replaces `declared`."""
     namespace = dict(vars(declared))
     slots = {definition.name: definition for definition in _declared_fields(declared, namespace)}

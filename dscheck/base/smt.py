@@ -8,7 +8,7 @@ Every solver sets that parameter, and `check` keeps long queries responsive inst
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from dscheck.base.limits import Deadline
 from dscheck.base.threads import start_thread
@@ -21,7 +21,6 @@ class GaveUp(Exception):
     """z3 could not decide a query. The message is its own reason."""
 
 
-_Result = TypeVar("_Result")
 _per_thread = threading.local()
 
 
@@ -120,15 +119,15 @@ def check(solver: Any, *deadlines: Deadline, assumptions: Sequence[Any] = ()) ->
     raise GaveUp(solver.reason_unknown())
 
 
-def _interruptible(
-    query: Callable[[], _Result], cancel: Callable[[], object], deadlines: Sequence[Deadline]
-) -> _Result:
+def _interruptible[Result](
+    query: Callable[[], Result], cancel: Callable[[], object], deadlines: Sequence[Deadline]
+) -> Result:
     """Run a blocking query in another thread, so that the calling thread still handles signals and limits.
 
     After a deadline or an exception, `cancel` is called until the query returns, because a solver ignores an interrupt
     that arrives before it has started.
     """
-    results: list[_Result] = []
+    results: list[Result] = []
     errors: list[BaseException] = []
     finished = threading.Event()
     claim = threading.Lock()  # If the caller takes it first, the query never starts.

@@ -27,7 +27,7 @@ def similar_path(path: Path) -> str:
     """Return the path in the same folder whose name is most similar, or an empty string."""
     try:
         names = [other.name for other in path.parent.iterdir() if other.name != path.name]
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
     suggestion = closest(path.name, names, 0.5)
     return str(path.with_name(suggestion)) if suggestion else ""

@@ -5,7 +5,7 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from math import inf
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -30,8 +30,6 @@ _UNITS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9, "t": 10**12, "ki": 2**10, "
 _SIZE = r"(?i)(\d+(?:\.\d+)?)\s*([kmgt]?i?)b?"
 _KEY = r"[A-Za-z_]\w*(\.\w+)*"
 _LIMITS = ("max_states", "max_depth", "timeout", "max_memory")
-
-_Command = TypeVar("_Command", bound=Callable[..., Any])
 
 
 def _parse_size(_context: click.Context, _option: click.Parameter, text: str | None) -> int | None:
@@ -161,10 +159,10 @@ _REPORT_OPTIONS = (
 )
 
 
-def with_options(*options: Callable[[Any], Any]) -> Callable[[_Command], _Command]:
+def with_options[Command: Callable[..., Any]](*options: Callable[[Any], Any]) -> Callable[[Command], Command]:
     """Return a decorator that adds the options to a command, in order."""
 
-    def decorate(command: _Command) -> _Command:
+    def decorate(command: Command) -> Command:
         for option in reversed(options):
             command = option(command)
         return command
@@ -172,7 +170,7 @@ def with_options(*options: Callable[[Any], Any]) -> Callable[[_Command], _Comman
     return decorate
 
 
-def shared_options(command: _Command) -> _Command:
+def shared_options[Command: Callable[..., Any]](command: Command) -> Command:
     """Add the options for search limits, worker count and report output."""
     return with_options(*LIMIT_OPTIONS, *_REPORT_OPTIONS)(command)
 
@@ -297,7 +295,7 @@ def require_names(
     for file in report.files:
         try:
             names.update((name, None) for name, _ in names_in(file.path))
-        except (OSError, SpecError):  # Standard input cannot be read twice.
+        except OSError, SpecError:  # Standard input cannot be read twice.
             continue
     close = closest(missing[0], names)
     known = f"the {noun}s are {', '.join(names)}" if names else f"the file has no named {noun}s"

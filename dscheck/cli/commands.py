@@ -181,7 +181,7 @@ def run(arguments: Sequence[str]) -> int:
     except LimitReached as limit:
         print_error(f"stopped by a limit: {limit.end}", help="use a smaller input, or raise the limit")
         return EXIT_UNKNOWN
-    except (click.Abort, KeyboardInterrupt):
+    except click.Abort, KeyboardInterrupt:
         write_stderr("interrupted")
         return EXIT_INTERRUPTED
     except MemoryError as error:

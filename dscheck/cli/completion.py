@@ -60,7 +60,7 @@ def _matching_names(
     for path in _spec_paths([arguments] if isinstance(arguments, str) else arguments):
         try:
             names.update((name, None) for name, _ in names_in(path))
-        except (OSError, SpecError):  # Completion has no way to display errors.
+        except OSError, SpecError:  # Completion has no way to display errors.
             continue
     return [name for name in names if name.startswith(incomplete)]
 

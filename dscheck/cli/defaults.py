@@ -56,7 +56,7 @@ def _defaults(command: click.Command, options: Mapping[str, click.Parameter], st
             candidate for folder in (start, *start.parents) if (candidate := folder / "pyproject.toml").is_file()
         )
         text = decoded(path.read_bytes())
-    except (StopIteration, OSError):
+    except StopIteration, OSError:
         return {}
     if not options or not re.search(_MAY_HAVE_TABLE, text):  # Avoid importing the TOML parser.
         return {}

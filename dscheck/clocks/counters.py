@@ -1,12 +1,9 @@
 """Sparse vectors of counters, on which vector clocks, matrix clocks and version vectors are built."""
 
 from collections.abc import Hashable, Iterator, Mapping
-from typing import TypeVar
-
-Name = TypeVar("Name", bound=Hashable)
 
 
-class Counters(Mapping[Name, int]):
+class Counters[Name: Hashable](Mapping[Name, int]):
     """An immutable, hashable map from names to non-negative integers. Missing names count 0; zeros are not stored."""
 
     __slots__ = ("_counts", "_hash")

@@ -6,17 +6,14 @@ counts only log updates; this implementation counts every event, as a vector clo
 
 from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from dscheck.clocks.counters import Counters
 from dscheck.clocks.order import Order, order_of
 from dscheck.clocks.vector import VectorClock
 
-Process = TypeVar("Process", bound=Hashable)
-
 
 @dataclass(frozen=True, slots=True)
-class MatrixClock(Generic[Process]):
+class MatrixClock[Process: Hashable]:
     """The matrix clock of one process. Row p is the latest vector clock of p that the owner knows.
 
     The owner's row is its own vector clock, and no other row exceeds it.

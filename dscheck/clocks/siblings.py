@@ -10,18 +10,14 @@ N. Preguiça, C. Baquero, P. S. Almeida, V. Fonte, R. Gonçalves: Dotted version
 
 from collections.abc import Hashable
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from dscheck.clocks.counters import Counters
 from dscheck.clocks.order import Order
 from dscheck.clocks.version_vector import Dot, DottedVersionVector, VersionVector
 
-Replica = TypeVar("Replica", bound=Hashable)
-Data = TypeVar("Data", bound=Hashable)
-
 
 @dataclass(frozen=True, slots=True)
-class Siblings(Generic[Replica, Data]):
+class Siblings[Replica: Hashable, Data: Hashable]:
     """The concurrent versions of one key at one replica, as pairs of a dotted version vector and its data."""
 
     versions: frozenset[tuple[DottedVersionVector[Replica], Data]] = frozenset()
@@ -65,7 +61,7 @@ class Siblings(Generic[Replica, Data]):
 
 
 @dataclass(frozen=True, slots=True)
-class PlainSiblings(Generic[Replica, Data]):
+class PlainSiblings[Replica: Hashable, Data: Hashable]:
     """The concurrent versions of one key at one server, as pairs of a plain version vector and its data.
 
     This is exact if each client counts its own writes and has seen them. If the server counts, a write gets a
@@ -110,7 +106,7 @@ class PlainSiblings(Generic[Replica, Data]):
 
 
 @dataclass(frozen=True, slots=True)
-class LumpedSiblings(Generic[Replica, Data]):
+class LumpedSiblings[Replica: Hashable, Data: Hashable]:
     """The current values of one key at one server, with a single version vector for all of them.
 
     A write that has not seen every value replaces none, because the server cannot tell which ones it has seen.

@@ -6,16 +6,13 @@ F. Mattern: Virtual time and global states of distributed systems. 1989.
 
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from dscheck.clocks.counters import Counters
 from dscheck.clocks.order import Order, order_of
 
-Process = TypeVar("Process", bound=Hashable)
-
 
 @dataclass(frozen=True, slots=True)
-class VectorClock(Generic[Process]):
+class VectorClock[Process: Hashable]:
     """A vector timestamp. In one execution, a's timestamp is smaller than b's exactly if a happens before b.
 
     Attributes:

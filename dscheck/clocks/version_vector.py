@@ -6,16 +6,13 @@ N. Preguiça, C. Baquero, P. S. Almeida, V. Fonte, R. Gonçalves: Dotted version
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from dscheck.clocks.counters import Counters
 from dscheck.clocks.order import Order, order_of
 
-Replica = TypeVar("Replica", bound=Hashable)
-
 
 @dataclass(frozen=True, slots=True)
-class VersionVector(Generic[Replica]):
+class VersionVector[Replica: Hashable]:
     """The causal history of a version. Unlike a vector clock it counts only updates, not synchronization.
 
     Attributes:
@@ -62,14 +59,14 @@ class VersionVector(Generic[Replica]):
         return str(self.counts)
 
 
-def maximal(versions: Iterable[VersionVector[Replica]]) -> frozenset[VersionVector[Replica]]:
+def maximal[Replica: Hashable](versions: Iterable[VersionVector[Replica]]) -> frozenset[VersionVector[Replica]]:
     """Return the versions that no other version dominates: a single latest one, or siblings."""
     kept = frozenset(versions)
     return frozenset(version for version in kept if not any(version < other for other in kept))
 
 
 @dataclass(frozen=True, slots=True)
-class Dot(Generic[Replica]):
+class Dot[Replica: Hashable]:
     """Identifies one update by its replica and its sequence number there, starting at 1."""
 
     replica: Replica
@@ -84,7 +81,7 @@ class Dot(Generic[Replica]):
 
 
 @dataclass(frozen=True, slots=True)
-class DottedVersionVector(Generic[Replica]):
+class DottedVersionVector[Replica: Hashable]:
     """A version, as the update that created it (`dot`) and the updates that its writer had seen (`context`).
 
     Because the dot is separate, one server can store concurrent writes of several clients and still determine

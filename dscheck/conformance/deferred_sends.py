@@ -8,7 +8,6 @@ handlers could otherwise justify a step with a message that the implementation n
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from typing import TypeVar
 
 from dscheck.base.record import record
 from dscheck.conformance.constraints import RecordedStep, SentMessage, ends_of
@@ -20,7 +19,6 @@ from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
 from dscheck.model_checking.semantics.step import Transition, initial_notes
 
 Message = tuple[Process, Process, Value]  # sender, receiver, content without ghost fields
-_Item = TypeVar("_Item")
 
 
 @record
@@ -134,5 +132,5 @@ def _in_flight(matcher: StepMatcher, released: Iterable[Message], state: State) 
     return kept
 
 
-def _sorted(messages: Iterable[_Item]) -> tuple[_Item, ...]:
+def _sorted[Item](messages: Iterable[Item]) -> tuple[Item, ...]:
     return tuple(sorted(messages, key=repr))

@@ -37,7 +37,7 @@ def fingerprint(value: Any) -> Hashable:
     """Return a key that is equal only for equal values of the same types, so that `1` and `True` differ."""
     try:
         return pickle.dumps(value)
-    except (pickle.PicklingError, TypeError, AttributeError, RecursionError):
+    except pickle.PicklingError, TypeError, AttributeError, RecursionError:
         return object()
 
 

@@ -15,7 +15,7 @@ from dataclasses import field, replace
 from functools import cache, cached_property, partial
 from heapq import heappop, heappush
 from itertools import count
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from dscheck.base.record import mutable, record
 from dscheck.conformance.constraints import RecordedStep
@@ -106,37 +106,33 @@ class SearchResult:
     misses_goal: bool = False
 
 
-_Node = TypeVar("_Node", bound=Explanation)
-_Node_contra = TypeVar("_Node_contra", bound=Explanation, contravariant=True)
-
-
-class SearchSpace(Protocol[_Node]):
+class SearchSpace[Node: Explanation](Protocol):
     """The graph that `best_first` searches. `ConformanceSearch` describes the members."""
 
     @property
     def length(self) -> int: ...  # noqa: D102
     @property
     def has_unrecorded_steps(self) -> bool: ...  # noqa: D102
-    def is_success(self, end: _Node) -> bool: ...  # noqa: D102
-    def recorded_successors(self, source: _Node) -> Iterable[_Node]: ...  # noqa: D102
-    def unrecorded_successors(self, source: _Node) -> Iterable[_Node]: ...  # noqa: D102
-    def violation(self, end: _Node) -> PropertyViolation | None: ...  # noqa: D102
+    def is_success(self, end: Node) -> bool: ...  # noqa: D102
+    def recorded_successors(self, source: Node) -> Iterable[Node]: ...  # noqa: D102
+    def unrecorded_successors(self, source: Node) -> Iterable[Node]: ...  # noqa: D102
+    def violation(self, end: Node) -> PropertyViolation | None: ...  # noqa: D102
 
 
-class Visited(Protocol[_Node_contra]):
+class Visited[Seen: Explanation](Protocol):
     """The states that a search has expanded."""
 
-    def covers(self, explanation: _Node_contra) -> bool:
+    def covers(self, explanation: Seen) -> bool:
         """Return whether one of them has all the futures of a state."""
 
-    def add(self, explanation: _Node_contra) -> None:
+    def add(self, explanation: Seen) -> None:
         """Add a state."""
 
 
-def best_first(
-    space: SearchSpace[_Node],
-    roots: Iterable[_Node],
-    visited: Visited[_Node],
+def best_first[Node: Explanation](
+    space: SearchSpace[Node],
+    roots: Iterable[Node],
+    visited: Visited[Node],
     most: int,
     *,
     dives: bool = False,
@@ -156,11 +152,11 @@ def best_first(
     by_rest: defaultdict[int, list[Explanation]] = defaultdict(list)  # by the number of unmatched steps
     # Priority: no violation or a late one; then a lower cost; then prefix lengths with fewer thousands of attempts;
     # then longer prefixes; then recorded steps before hidden ones.
-    queue: list[tuple[int, int, int, int, int, bool, int, int, int, _Node]] = []
+    queue: list[tuple[int, int, int, int, int, bool, int, int, int, Node]] = []
     numbers = count()
     states = 0
 
-    def add(rank: int, rest: int, explanation: _Node, depth: int = 0, *, only_hidden: bool = False) -> None:
+    def add(rank: int, rest: int, explanation: Node, depth: int = 0, *, only_hidden: bool = False) -> None:
         """Queue a state that is `depth` hidden steps beyond its last line."""
         attempts = len(by_rest.get(rest, ()))
         cost = explanation.cost

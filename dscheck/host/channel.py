@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from queue import Empty, SimpleQueue
-from typing import Any, TypeVar
+from typing import Any
 
 _LENGTH_BYTES = 8  # Each message begins with its length.
 _READ_BYTES = 1 << 16
@@ -86,10 +86,7 @@ class Channel:
                 os.close(end)
 
 
-_SomeChannel = TypeVar("_SomeChannel", bound=Channel)
-
-
-def readable(channels: Iterable[_SomeChannel], seconds: float) -> list[_SomeChannel]:
+def readable[SomeChannel: Channel](channels: Iterable[SomeChannel], seconds: float) -> list[SomeChannel]:
     """Wait at most so long until any of the channels has data or has lost its other end, and return those."""
     by_reader = {channel.reader: channel for channel in channels}
     pipes = select.poll()

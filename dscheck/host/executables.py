@@ -33,7 +33,7 @@ def obstacle_to_preloading(program: Path, library: Path) -> str | None:
             if not head.startswith(b"#!") or not (words := head[2:].partition(b"\n")[0].split()):
                 break
             program = Path(os.fsdecode(words[0]))
-    except (OSError, ValueError, struct.error):
+    except OSError, ValueError, struct.error:
         pass
     return None
 
@@ -50,7 +50,7 @@ def is_go(program: Path) -> bool:
             start, size = struct.unpack_from("=24xQQ", opened.read(entry_size))  # sh_offset, sh_size
             opened.seek(start)
             return b".go.buildinfo\0" in opened.read(min(size, _MAX_NAME_BYTES))
-    except (OSError, ValueError, OverflowError, struct.error):
+    except OSError, ValueError, OverflowError, struct.error:
         return False
 
 

@@ -52,7 +52,7 @@ def process(pid: int) -> Process | None:
     try:
         with open(f"/proc/{pid}/stat", "rb", buffering=0) as file:  # noqa: PTH123 - paths are much slower
             state, parent, _, session, _ = file.read(1024).rpartition(b")")[2].split(maxsplit=4)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     if state == b"Z":  # That is the state of its first thread, which a C program may end with `pthread_exit`.
         state = _state_of(_folder_of_live_thread(pid)) or state

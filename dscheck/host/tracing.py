@@ -250,7 +250,7 @@ def read_memory(thread: int, address: int, size: int) -> bytes:
     descriptor = os.open(f"/proc/{thread}/mem", os.O_RDONLY)
     try:
         return os.pread(descriptor, size, address)
-    except (OSError, OverflowError):
+    except OSError, OverflowError:
         return b""
     finally:
         os.close(descriptor)

@@ -4,16 +4,13 @@ Given the owner `p`, the condition `n < len(others) and ready()` becomes `p.n < 
 """
 
 from dataclasses import replace
-from typing import TypeVar
 
 from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import substituted
 
-_Node = TypeVar("_Node")
 
-
-def qualified(code: _Node, process: syntax.Process, owner: str) -> _Node:
+def qualified[Node](code: Node, process: syntax.Process, owner: str) -> Node:
     """Return a copy of `code` in which the name `owner` stands for `self`, and qualifies the process's members."""
     variables = {member.name.name for member in process.members if isinstance(member, syntax.Variable)}
     functions = {member.name.name for member in process.members if isinstance(member, syntax.Function)}

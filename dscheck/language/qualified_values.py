@@ -6,12 +6,9 @@ checker resolves the qualified form itself; see `typechecking.attributes`.
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import TypeVar
 
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import substituted, walk
-
-_Node = TypeVar("_Node")
 
 
 def values_of_enums(spec: syntax.Spec) -> dict[str, tuple[str, ...]]:
@@ -37,7 +34,7 @@ def with_plain_values(spec: syntax.Spec) -> syntax.Spec:
     return replace(spec, declarations=tuple(declarations))
 
 
-def unqualified(code: _Node, values: Mapping[str, tuple[str, ...]]) -> _Node:
+def unqualified[Node](code: Node, values: Mapping[str, tuple[str, ...]]) -> Node:
     """Return a copy of some code in which the given values of each enum stand alone."""
     return substituted(code, lambda node: _value_in(node, values))
 

@@ -16,7 +16,6 @@ No name is reserved: one that the spec declares keeps its meaning.
 
 from collections.abc import Container, Iterable, Iterator
 from dataclasses import replace
-from typing import TypeVar
 
 from dscheck.base.diagnostics import Fix
 from dscheck.base.source import SourceFile
@@ -26,7 +25,6 @@ from dscheck.language.findings import Findings
 from dscheck.language.keywords import PYTHON_VALUES
 from dscheck.language.syntax.traversal import substituted, walk
 
-_Node = TypeVar("_Node")
 _EMPTY: dict[str, type[syntax.SetOf | syntax.ListOf]] = {
     **dict.fromkeys(("set", "frozenset", "dict"), syntax.SetOf),
     **dict.fromkeys(("list", "deque"), syntax.ListOf),
@@ -66,7 +64,7 @@ class _Rewriter:
         enums = (node for node in nodes if isinstance(node, syntax.EnumType | syntax.InlineEnum))
         self._singletons = {"none", "true", "false", *(literal.name for enum in enums for literal in enum.literals)}
 
-    def rewritten(self, node: _Node) -> _Node:
+    def rewritten[Node](self, node: Node) -> Node:
         """Return a tree with the rewritten children of `node`."""
         return substituted(node, lambda part: None if part is node else self._changed(part))
 

@@ -3,7 +3,7 @@
 Later stages see ordinary numbers. `dimensions.py` keeps them apart from the numbers without a unit.
 """
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.time_units import EXPONENT, RESOLUTIONS, UNITS
@@ -15,7 +15,6 @@ from dscheck.language.syntax.traversal import substituted, walk
 if TYPE_CHECKING:
     from fractions import Fraction
 
-_Node = TypeVar("_Node")
 _MAX_LENGTH = 40  # Characters.
 _NUMBER = lazy_pattern(f"^[0-9.]*(?:{EXPONENT.pattern})?")
 
@@ -60,7 +59,7 @@ def fraction_of_unit(node: syntax.Expression, resolution: str) -> syntax.ExactDu
     return None
 
 
-def in_resolution(tree: _Node, resolution: str, findings: Findings, *, is_exact: bool = False) -> _Node:
+def in_resolution[Node](tree: Node, resolution: str, findings: Findings, *, is_exact: bool = False) -> Node:
     """Replace each quantity in a tree by a `Duration`, and report those that are no whole number of `resolution`.
 
     If only timing blocks read the tree, it `is_exact`, and such a quantity becomes an `ExactDuration` instead.

@@ -6,7 +6,7 @@ Results hold only strings, numbers and JSON values, so they can be saved and ren
 from collections.abc import Iterable, Mapping
 from dataclasses import field, replace
 from enum import StrEnum
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from dscheck.base.diagnostics import Diagnostic
 from dscheck.base.record import record
@@ -451,10 +451,7 @@ def verdict_code(check: CheckResult | BlockResult) -> int:
     return EXIT_MET if check.met else EXIT_NOT_MET
 
 
-_Result = TypeVar("_Result", bound=CheckResult | BlockResult)
-
-
-def apply_doubts(result: _Result, *, strict: bool = False) -> _Result:
+def apply_doubts[Result: CheckResult | BlockResult](result: Result, *, strict: bool = False) -> Result:
     """Return the verdict that remains of a result, given its doubts and, with `strict`, its warnings.
 
     A doubt makes a pass unknown, with the properties or claims that it concerns. A violation stands, and so does a
@@ -488,7 +485,7 @@ def doubt_note(name: str, outcome: Outcome, warnings: Iterable[Caution]) -> str:
     return f"in doubt ({doubts})" if doubts and outcome in PASSES else ""
 
 
-def _with_doubted_parts(result: _Result) -> _Result:
+def _with_doubted_parts[Result: CheckResult | BlockResult](result: Result) -> Result:
     if isinstance(result, BlockResult):
         claims = []
         for claim in result.claims:

@@ -3,7 +3,6 @@
 import os
 from functools import cache
 from pathlib import Path
-from typing import TypeAlias
 
 from dscheck.base.record import record
 
@@ -41,7 +40,7 @@ def wall_clock_recipe() -> Recipe:
 
 
 # The name, inode, size, modification time and change time. Times are in nanoseconds.
-FileStatus: TypeAlias = tuple[str, int, int, int, int]
+type FileStatus = tuple[str, int, int, int, int]
 
 
 def file_status(file: Path | os.DirEntry[str]) -> FileStatus:

@@ -5,7 +5,7 @@ from contextlib import suppress
 from inspect import signature
 from os import PathLike, fspath
 from pathlib import Path
-from typing import Any, NoReturn, TypeAlias, TypeVar
+from typing import Any, NoReturn
 
 from dscheck.api.keyword_advice import traces_as_text_with_keywords, with_keywords
 from dscheck.api.traces import verify
@@ -35,9 +35,8 @@ from dscheck.traces.verdict import TraceReport
 from dscheck.verification.runner.trace_inputs import OneRun, TraceLike, trace_sources
 
 Setting = int | bool | str
-_Value = TypeVar("_Value")
 # A type checker assumes that `**constants` in a call may fill any keyword, so each must accept a constant's type.
-Keyword: TypeAlias = _Value | Any
+type Keyword[Value] = Value | Any
 
 
 def assert_holds(
@@ -217,7 +216,7 @@ def _valid_spec(path: Path) -> CheckedSpec | None:
     """Read a spec. If it is invalid, return None, and leave the error to the verification."""
     try:
         return read_spec(SourceFile.read(path))
-    except (SpecError, OSError):
+    except SpecError, OSError:
         return None
 
 

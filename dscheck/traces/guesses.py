@@ -13,7 +13,7 @@ Acceptances and rejections are weighed alike. An alternative needs evidence in t
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from enum import StrEnum
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.doubt_names import DoubtName
@@ -21,7 +21,6 @@ from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, doubted, unconfirmed, with_omissions
 from dscheck.traces.finding_kinds import FindingKind
 
-R_co = TypeVar("R_co", covariant=True)  # another reading of a log, in the form that its check takes, such as a trace
 GUESS = "guess"  # in the data of a finding that `settle` has made unknown, the topic of the guess
 VERDICTS = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
 # the kinds of the violations that are unknown because missing lines may explain them
@@ -48,12 +47,13 @@ class GuessTopic(StrEnum):
     EVENT = "event"  # what a line says has happened
 
 
-class Alternative(NamedTuple, Generic[R_co]):
+class Alternative[Reading](NamedTuple):
     """Another answer to a guess.
 
     Attributes:
         evidence: what in the log suggests it, and how the user can state which answer is right.
-        reading: the log under this answer. If it cannot be built, it is None, and the evidence alone decides.
+        reading: the log under this answer, in the form that its check takes, such as a trace. If it cannot be built, it
+            is None, and the evidence alone decides.
         statement: the options to suggest if the result depends on it.
         must_decide: the verdict does not stand if this reading is unknown. By default it must reach the opposite one.
         conflicts: the kinds of finding or of further doubt that contradict the verdict, whatever their outcome.
@@ -64,7 +64,7 @@ class Alternative(NamedTuple, Generic[R_co]):
     """
 
     evidence: Doubt
-    reading: R_co | None = None
+    reading: Reading | None = None
     statement: Any = None
     must_decide: bool = False
     conflicts: Collection[str] = ()
@@ -73,7 +73,7 @@ class Alternative(NamedTuple, Generic[R_co]):
     name: DoubtName | None = None
 
 
-class Guess(NamedTuple, Generic[R_co]):
+class Guess[Reading](NamedTuple):
     """A choice that was made in reading a log, and that no option has stated.
 
     Attributes:
@@ -84,7 +84,7 @@ class Guess(NamedTuple, Generic[R_co]):
 
     topic: GuessTopic
     kind: str
-    alternatives: Callable[[TraceFinding], Iterable[Alternative[R_co]]]
+    alternatives: Callable[[TraceFinding], Iterable[Alternative[Reading]]]
     outcomes: Collection[TraceOutcome] = VERDICTS
 
 
@@ -95,7 +95,9 @@ class Settled(NamedTuple):
     statement: Any = None
 
 
-def settle(finding: TraceFinding, guesses: Iterable[Guess[R_co]], check: Callable[[R_co], TraceFinding]) -> Settled:
+def settle[Reading](
+    finding: TraceFinding, guesses: Iterable[Guess[Reading]], check: Callable[[Reading], TraceFinding]
+) -> Settled:
     """Return a finding if every alternative gives the same verdict, and otherwise an unknown one.
 
     The guesses vary one at a time. To combine two, let `check` settle the second.
@@ -119,7 +121,7 @@ def settle(finding: TraceFinding, guesses: Iterable[Guess[R_co]], check: Callabl
     return Settled(finding)
 
 
-def _contradicts(other: TraceFinding, verdict: TraceFinding, alternative: Alternative[R_co]) -> bool:
+def _contradicts[Reading](other: TraceFinding, verdict: TraceFinding, alternative: Alternative[Reading]) -> bool:
     if other.cause is Cause.UNFINISHED or other.kind in alternative.conflicts:
         return True
     if other.kind in alternative.tolerated:
@@ -143,7 +145,7 @@ def _further_doubts(other: TraceFinding, acceptance: TraceFinding) -> list[Omiss
     return [doubt for doubt in other.doubts if doubt.cause is not Cause.VACUOUS and doubt.name not in known]
 
 
-def _doubt(name: DoubtName, guess: Guess[R_co], alternative: Alternative[R_co]) -> Omission:
+def _doubt[Reading](name: DoubtName, guess: Guess[Reading], alternative: Alternative[Reading]) -> Omission:
     evidence = alternative.evidence
     if alternative.reading is None:
         return named_doubt(name, guess.kind, evidence.cause, evidence.problem, evidence.remedy, evidence.place)
@@ -151,7 +153,9 @@ def _doubt(name: DoubtName, guess: Guess[R_co], alternative: Alternative[R_co]) 
     return named_doubt(name, FindingKind.OTHER_READING, evidence.cause, seen, evidence.remedy, evidence.place)
 
 
-def _withheld(verdict: TraceFinding, other: TraceFinding | None, guess: Guess[R_co], evidence: Doubt) -> TraceFinding:
+def _withheld[Reading](
+    verdict: TraceFinding, other: TraceFinding | None, guess: Guess[Reading], evidence: Doubt
+) -> TraceFinding:
     """Return the unknown finding. After the evidence, it shows the violation in whichever reading has one."""
     if other is not None and other.outcome is verdict.outcome is TraceOutcome.ACCEPTED:
         other = with_omissions(other, *_further_doubts(other, verdict))

@@ -201,6 +201,7 @@ def is_stopped_by_the_default_limit():
     return False
 
 
+@pytest.mark.filterwarnings("ignore:.*multi-threaded")
 @pytest.mark.parametrize("is_forked", [False, pytest.param(True, marks=pytest.mark.second_tier)])
 def test_the_default_memory_limit_holds_after_brief_blocks(monkeypatch, is_forked):
     sizes = itertools.count(step=1 << 30)

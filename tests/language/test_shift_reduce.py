@@ -74,7 +74,7 @@ def by_lark(text: str, start: int, end: int) -> Any:
 
     try:
         return shown(parse_with_lark(reference_parser(), text, start, end))
-    except (UnexpectedInput, ParseError):
+    except UnexpectedInput, ParseError:
         return ParseError.__name__
     except (DedentError, DepthError) as refused:
         return type(refused).__name__

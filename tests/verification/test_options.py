@@ -232,7 +232,7 @@ def in_sidecar(case):
     try:
         expected = expected_of(sidecar, sidecar)
         return verify(map(str, expected.traces), expected.question).ok
-    except (WrongSidecar, UserError):
+    except WrongSidecar, UserError:
         return False
 
 
@@ -246,7 +246,7 @@ def in_assertion(case):
     assertion = dscheck.assert_accepted if is_general else dscheck.assert_causal
     try:
         assertion(write_log([*HEALTHY, *case.lines]), order="total", **case.keywords)
-    except (AssertionError, UserError):
+    except AssertionError, UserError:
         return False
     return True
 

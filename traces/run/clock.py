@@ -54,7 +54,7 @@ def ask_any_replica(method, *arguments):
     while True:  # A client must survive the faults.
         try:
             return getattr(connect(chosen), method)(*arguments)
-        except (OSError, http.client.HTTPException, Fault):
+        except OSError, http.client.HTTPException, Fault:
             time.sleep(0.05)
 
 

@@ -45,7 +45,7 @@ def ask_leader(method, path, body=None):
     try:
         leader.request(method, path, body)
         return json.load(leader.getresponse())
-    except (OSError, HTTPException, ValueError):
+    except OSError, HTTPException, ValueError:
         return None
     finally:
         leader.close()

@@ -25,7 +25,7 @@ writes = []
 def try_put(replica, write):
     try:
         return ServerProxy(f"http://127.0.0.1:{PORTS[replica]}").put(write)
-    except (OSError, http.client.HTTPException, Fault):
+    except OSError, http.client.HTTPException, Fault:
         return False
 
 

@@ -153,7 +153,7 @@ def _run(
     is_decided = True
     try:
         found = best_first(space, roots or search.roots(), visited, limit, dives=True, is_greedy=is_greedy)
-    except (_Stalled, SearchLimitExceeded):
+    except _Stalled, SearchLimitExceeded:
         found = visited.result()
         is_decided = False
     frontier = cast("list[TimedExplanation]", found.furthest)

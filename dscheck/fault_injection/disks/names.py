@@ -40,7 +40,7 @@ def list_names(folder: str, file_at: Callable[[str, os.stat_result], DurableFile
 def _walk(folder: str, file_at: Callable[[str, os.stat_result], DurableFile | None]) -> Iterator[tuple[str, Entry]]:
     try:
         entries = sorted(os.scandir(folder), key=lambda entry: entry.name)
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
+    except FileNotFoundError, NotADirectoryError, PermissionError:
         return
     for entry in entries:
         with suppress(FileNotFoundError, NotADirectoryError, PermissionError):  # The node goes on meanwhile.

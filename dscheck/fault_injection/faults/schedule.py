@@ -40,7 +40,6 @@ A fault lasts from half of `length` to all of it, except that half of the restar
 from collections import Counter
 from dataclasses import replace
 from random import Random
-from typing import TypeVar
 
 from dscheck.base.record import record
 from dscheck.fault_injection.config import FaultSettings, Turn
@@ -54,7 +53,6 @@ _EARLY_SEED = 3  # It is among the three of a sweep.
 _LEADER_SHARE = 1 / 3
 _RECOVERY_SHARE = 0.5  # of the overlapping faults
 _FAULTS_PER_DISTURBED_RECOVERY = 8  # Each takes two, so three quarters of a plan stay as they were drawn.
-_Item = TypeVar("_Item")
 
 
 @record
@@ -319,7 +317,7 @@ def _delay_before_trigger(settings: FaultSettings, random: Random) -> float:
     return max(0, random.uniform(-settings.gap / 2, settings.gap))
 
 
-def _rotated(items: tuple[_Item, ...], steps: int) -> tuple[_Item, ...]:
+def _rotated[Item](items: tuple[Item, ...], steps: int) -> tuple[Item, ...]:
     first = steps % len(items) if items else 0
     return items[first:] + items[:first]
 

@@ -28,7 +28,7 @@ def exact_value(node: syntax.Expression, values: Mapping[str, Fraction]) -> Frac
     """Evaluate `node` with the known `values` of names. Return None if it is not known before solving."""
     try:
         value = evaluate(node, Run({}, {}, lambda name, _: values[name]))
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return None
     return value if isinstance(value, Fraction) else None
 

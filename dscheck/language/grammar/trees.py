@@ -1,6 +1,6 @@
 """Tokens and parse trees."""
 
-from typing import Literal, Self, TypeAlias
+from typing import Literal, Self
 
 from dscheck.base.record import mutable
 from dscheck.base.source import Span
@@ -49,7 +49,7 @@ class Tree:
     end_pos: int
 
 
-Node: TypeAlias = Tree | Token | None
+type Node = Tree | Token | None
 Reason = Literal["digits", "amount", "helper", "names", "scope", "targets", "within", "unnamed", "quorum", "message"]
 
 

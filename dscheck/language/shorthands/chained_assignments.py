@@ -8,16 +8,13 @@ The local lets later stages see that Python would give both targets the same col
 """
 
 from collections.abc import Iterator
-from typing import TypeVar
 
 from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import copied, literal_integer, substituted
 
-_Owner = TypeVar("_Owner", bound=syntax.Node)
 
-
-def without_chained_assignments(declaration: _Owner, source: SourceFile) -> _Owner:
+def without_chained_assignments[Owner: syntax.Node](declaration: Owner, source: SourceFile) -> Owner:
     """Return a declaration in which each assignment has one target."""
 
     def convert(node: object) -> object | None:

@@ -15,7 +15,7 @@ Python. Where that would surprise, as for a constant or a misspelt enum value, t
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import reduce
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from dscheck.base.source import SourceFile, Span
 from dscheck.base.wording import counted
@@ -24,7 +24,6 @@ from dscheck.language.findings import Findings, did_you_mean, quoted_names
 from dscheck.language.keywords import PYTHON_VALUES, VALUES
 from dscheck.language.syntax.traversal import children, copied, operands_of, substituted, walk
 
-_Owner = TypeVar("_Owner", bound=syntax.Node)
 _WILDCARD = syntax.Name("_")
 _LITERALS = frozenset({*PYTHON_VALUES, *PYTHON_VALUES.values()})
 _Declared = syntax.Constant | syntax.Process | syntax.RecordType | syntax.Message | syntax.EnumType | syntax.TypeAlias
@@ -50,7 +49,9 @@ class _Matched(NamedTuple):
     captures: list[_Capture]
 
 
-def without_matches(declaration: _Owner, spec: syntax.Spec, source: SourceFile, findings: Findings) -> _Owner:
+def without_matches[Owner: syntax.Node](
+    declaration: Owner, spec: syntax.Spec, source: SourceFile, findings: Findings
+) -> Owner:
     """Return a declaration of `spec` in which each `match` is rewritten."""
     patterns = _Patterns(declaration, spec, findings)
 

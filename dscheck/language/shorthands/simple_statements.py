@@ -15,7 +15,6 @@ evaluated, as after `and`, cannot move before its statement. It stays where it i
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from dscheck.base.source import Span
 from dscheck.language import syntax
@@ -29,7 +28,6 @@ from dscheck.language.shorthands.methods import Mutation
 from dscheck.language.syntax.traversal import children, copied, substituted, walk
 from dscheck.language.unpacking import unpacked
 
-_Node = TypeVar("_Node", bound=syntax.Node)
 _Statements = list[syntax.Statement]
 _STATELESS_FUNCTIONS = frozenset({"min", "max", "len"})  # No spec can redefine these.
 _NEVER_EVALUATED_EARLY = (
@@ -236,7 +234,7 @@ class SimpleStatements:
             return function.called(node, into, self._environment)
         return node
 
-    def _with_pure_operands(self, node: _Node, into: _Statements) -> _Node:
+    def _with_pure_operands[Node: syntax.Node](self, node: Node, into: _Statements) -> Node:
         operands = _always_evaluated(node)
         if not self._has_effect(operands):
             return node

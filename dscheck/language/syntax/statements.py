@@ -7,7 +7,7 @@ Each docstring shows the syntax that its node stands for; docs/reference/languag
 
 from collections.abc import Callable
 from dataclasses import field, replace
-from typing import Literal, TypeVar
+from typing import Literal
 
 from dscheck.base.record import record
 from dscheck.language.syntax.expressions import (
@@ -320,7 +320,6 @@ Statement = (
     | If | For | Choose | LocalValue | LocalVariable | InvokeOperation | Respond
 )  # fmt: skip
 Block = tuple[Statement, ...]
-_Statement = TypeVar("_Statement", bound=Statement)
 Jump = Break | Continue
 Shorthand = Jump | ParallelAssignment | CallMethod | Delete | ConditionalSend
 """The statements that a block holds only until `language.shorthands` has rewritten it."""
@@ -349,7 +348,7 @@ def is_plain(node: object) -> bool:
     return isinstance(node, PlainValue) or (isinstance(node, LocalVariable) and node.is_plain)
 
 
-def with_blocks(node: _Statement, change: Callable[[Block], Block]) -> _Statement:
+def with_blocks[SomeStatement: Statement](node: SomeStatement, change: Callable[[Block], Block]) -> SomeStatement:
     """Return a statement with `change` applied to each block directly inside it."""
     if isinstance(node, If):
         branches = tuple((condition, change(block)) for condition, block in node.branches)

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import fields, is_dataclass, replace
 from functools import cache
 from operator import attrgetter
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from dscheck.base.source import Span
 from dscheck.language.syntax.expressions import (
@@ -23,7 +23,6 @@ from dscheck.language.syntax.expressions import (
 )
 from dscheck.language.syntax.statements import Assign, LocalVariable
 
-_Node = TypeVar("_Node")
 _MAX_CACHED_WALKS = 512
 # Every check of a spec walks the same declarations. The cache holds each node so that its `id` stays valid.
 _walk_cache: dict[int, tuple[object, list[object]]] = {}
@@ -88,22 +87,22 @@ def assigned_outside(statement: object) -> frozenset[str]:
     return assigned - {node.name.name for node in walk(statement) if isinstance(node, LocalVariable)}
 
 
-def copied(node: _Node) -> _Node:
+def copied[Node](node: Node) -> Node:
     """Return an equal tree that shares no node with `node`, for tables that are keyed by identity."""
     return substituted(node, lambda _: None)
 
 
-def substituted(node: _Node, change: Callable[[object], object | None]) -> _Node:
+def substituted[Node](node: Node, change: Callable[[object], object | None]) -> Node:
     """Return a copy of a tree, with a replacement for each node for which `change` returns one."""
     if (replacement := change(node)) is not None:
-        return cast("_Node", replacement)
+        return cast("Node", replacement)
     if isinstance(node, tuple):
-        return cast("_Node", tuple(substituted(item, change) for item in node))
+        return cast("Node", tuple(substituted(item, change) for item in node))
     original: Any = node
     names = _field_names(original.__class__)
     if names is None:
         return node
-    return cast("_Node", replace(original, **{name: substituted(getattr(node, name), change) for name in names}))
+    return cast("Node", replace(original, **{name: substituted(getattr(node, name), change) for name in names}))
 
 
 def children(node: Any) -> Iterator[object]:

@@ -44,7 +44,7 @@ def _as_python(line: str) -> str | None:
         try:
             with warnings.catch_warnings(action="ignore"):
                 tree = ast.parse(completed, mode="eval" if condition else "exec")
-        except (SyntaxError, ValueError, RecursionError, MemoryError):
+        except SyntaxError, ValueError, RecursionError, MemoryError:
             continue
         return ast.dump(tree)
     return None

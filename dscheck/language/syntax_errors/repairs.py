@@ -72,7 +72,7 @@ def count_parsed(lark: Lark, state: InteractiveParser, line: str) -> int:
             count += 1
             if count == LOOKAHEAD:
                 break
-    except (UnexpectedToken, ParseError):
+    except UnexpectedToken, ParseError:
         return count
     return LOOKAHEAD
 
@@ -119,7 +119,7 @@ def if_all_parses(lark: Lark, text: str, chunk: Chunk, fix: Fix) -> Fix | None:
         return None
     try:
         parse_with_lark(lark, edited, 0, len(edited))
-    except (UnexpectedToken, ParseError, DedentError, DepthError):
+    except UnexpectedToken, ParseError, DedentError, DepthError:
         return None
     return fix
 
@@ -136,6 +136,6 @@ def if_parses(lark: Lark, text: str, chunk: Chunk, fix: Fix) -> Fix | None:
         # The text was truncated after this line, so an error at its end does not count.
         start = error.token.start_pos or 0
         return fix if not edited[start:].partition("#")[0].strip() else None
-    except (ParseError, DedentError, DepthError):
+    except ParseError, DedentError, DepthError:
         return None
     return fix

@@ -190,7 +190,7 @@ def saved_states(folder: Path) -> int:
     """Return about how many states of the plain store the first search of a check has saved in its folder."""
     try:
         return int(read_document(folder / STATE)["parts"]["parents"]["items"])
-    except (CheckpointError, KeyError, TypeError, ValueError):  # The search reports a damaged index itself.
+    except CheckpointError, KeyError, TypeError, ValueError:  # The search reports a damaged index itself.
         return 0
 
 

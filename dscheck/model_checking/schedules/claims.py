@@ -188,7 +188,7 @@ def _count_up_to_limit(bindings: Iterator[Events]) -> tuple[int, bool]:
     try:
         for _ in bindings:
             number += 1
-    except (DeadlineExceeded, TooManyCuts):
+    except DeadlineExceeded, TooManyCuts:
         return number, False
     return number, True
 

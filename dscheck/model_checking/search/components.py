@@ -5,24 +5,23 @@ R. Tarjan: Depth-first search and linear graph algorithms. SIAM J. Comput. 1(2),
 
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator
-from typing import TypeVar
-
-_Node = TypeVar("_Node", bound=Hashable)
 
 
-def components(roots: Iterable[_Node], successors: Callable[[_Node], Iterable[_Node]]) -> Iterator[list[_Node]]:
+def components[Node: Hashable](
+    roots: Iterable[Node], successors: Callable[[Node], Iterable[Node]]
+) -> Iterator[list[Node]]:
     """Yield the components that are reachable from `roots`, each after all that it leads to.
 
     `successors` is called once for each node. The search is iterative, so the graph may be of any depth.
     """
-    finished: set[_Node] = set()
+    finished: set[Node] = set()
     # Invariant: `open_nodes` has the visited nodes without a component in visiting order, and each of them can reach
     # the node being visited. `low` has, for each, the lowest position in `open_nodes` that it is known to reach.
-    open_nodes: list[_Node] = []
-    low: dict[_Node, int] = {}
-    path: list[tuple[_Node, int, Iterator[_Node]]] = []  # A node, its position, and its remaining successors.
+    open_nodes: list[Node] = []
+    low: dict[Node, int] = {}
+    path: list[tuple[Node, int, Iterator[Node]]] = []  # A node, its position, and its remaining successors.
 
-    def enter(node: _Node) -> None:
+    def enter(node: Node) -> None:
         low[node] = len(open_nodes)
         path.append((node, len(open_nodes), iter(successors(node))))
         open_nodes.append(node)
@@ -52,9 +51,9 @@ def components(roots: Iterable[_Node], successors: Callable[[_Node], Iterable[_N
                 yield component
 
 
-def on_cycles(edges: Iterable[tuple[_Node, _Node]]) -> set[tuple[_Node, _Node]]:
+def on_cycles[Node: Hashable](edges: Iterable[tuple[Node, Node]]) -> set[tuple[Node, Node]]:
     """Return the edges that lie on a cycle, which are those within one component."""
-    targets: dict[_Node, list[_Node]] = defaultdict(list)
+    targets: dict[Node, list[Node]] = defaultdict(list)
     for source, target in edges:
         targets[source].append(target)
     found = components(list(targets), targets.__getitem__)

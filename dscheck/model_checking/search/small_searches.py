@@ -6,18 +6,15 @@ Neither checks a property, and both keep their states as Python objects. `breadt
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import islice
 from random import Random
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.search.stepper import Stepper
 
-_State = TypeVar("_State", bound=Hashable)
-_Step = TypeVar("_Step")
 
-
-def reachable(
-    initial: Iterable[_State], steps: Callable[[_State], Iterable[tuple[_Step, _State]]], limit: int
-) -> tuple[dict[_State, _Step | None], list[tuple[_State, _Step, _State]]]:
+def reachable[SomeState: Hashable, Step](
+    initial: Iterable[SomeState], steps: Callable[[SomeState], Iterable[tuple[Step, SomeState]]], limit: int
+) -> tuple[dict[SomeState, Step | None], list[tuple[SomeState, Step, SomeState]]]:
     """Search breadth-first until more than `limit` states are known. With at most that many, the search is complete.
 
     Args:
@@ -29,7 +26,7 @@ def reachable(
         The states in the order of their discovery, each with the last step of a shortest path to it or None if it is
         initial; and the transitions as (state, step, successor).
     """
-    found: dict[_State, _Step | None] = dict.fromkeys(initial)
+    found: dict[SomeState, Step | None] = dict.fromkeys(initial)
     transitions = []
     queue = list(found)
     for state in queue:  # The list grows during the loop.

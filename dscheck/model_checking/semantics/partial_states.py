@@ -158,7 +158,7 @@ def _applied(application: Apply, values: list[Value]) -> Value:
     if all(map(is_exact, values)):
         try:
             return MEANINGS[application.operator](application, *values)
-        except (Undefined, TypeError, LookupError, ValueError):  # An operator may rely on a guard, as on `t != none`.
+        except Undefined, TypeError, LookupError, ValueError:  # An operator may rely on a guard, as on `t != none`.
             return UNKNOWN
     match application.operator, values:
         case "put" | "replace", [container, key, value] if is_exact(key):

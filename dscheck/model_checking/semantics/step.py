@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from functools import cache
 from math import inf
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from dscheck.base.record import mutable, record
 from dscheck.model_checking.model.analysis.read_sets import invoked_by
@@ -141,7 +141,7 @@ class _Path:
 
 
 # The paths through the stages of the initialisation, as a linked list that begins with the last.
-_Trail: TypeAlias = "tuple[_Path, _Trail] | None"
+type _Trail = tuple[_Path, _Trail] | None
 # The state in which one way through those stages ends, its last path, and the earlier ones.
 _Start = tuple[State, _Path, _Trail]
 _FEW_STARTS = 16  # For no more, running a stage is faster than finding out what it reads.

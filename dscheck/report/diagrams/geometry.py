@@ -3,11 +3,9 @@
 import itertools
 from collections.abc import Sequence
 from math import hypot
-from typing import Generic, TypeVar
 
 from dscheck.base.record import record
 
-_Item = TypeVar("_Item")
 _BAND = 64.0  # Height of a band of `RowIndex`.
 _MAX_PER_BAND = 256
 _MAX_BANDS_PER_END = 64
@@ -31,7 +29,7 @@ class Box:
     bottom: float
 
 
-class RowIndex(Generic[_Item]):
+class RowIndex[Item]:
     """Finds the items that overlap a range of y coordinates, in a time that does not depend on the diagram's length.
 
     The index serves to avoid overlaps, so it may forget items where that cannot help: in a band that is already full,
@@ -39,17 +37,17 @@ class RowIndex(Generic[_Item]):
     """
 
     def __init__(self) -> None:
-        self._entries: list[tuple[float, float, _Item]] = []
+        self._entries: list[tuple[float, float, Item]] = []
         self._bands: dict[int, list[int]] = {}
 
-    def add(self, top: float, bottom: float, item: _Item) -> None:
+    def add(self, top: float, bottom: float, item: Item) -> None:
         """Add an item that extends from `top` to `bottom`."""
         for band in _bands(top, bottom):
             if len(members := self._bands.setdefault(band, [])) < _MAX_PER_BAND:
                 members.append(len(self._entries))
         self._entries.append((top, bottom, item))
 
-    def between(self, top: float, bottom: float) -> list[_Item]:
+    def between(self, top: float, bottom: float) -> list[Item]:
         """Return the items that touch the range, in the order in which they were added."""
         numbers = {number for band in _bands(top, bottom) for number in self._bands.get(band, ())}
         entries = (self._entries[number] for number in sorted(numbers))

@@ -7,7 +7,7 @@ here is that of those versions, and must not follow later changes of the message
 import re
 from collections.abc import Iterable
 from dataclasses import fields, is_dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.results.counterexample import Reason
@@ -24,13 +24,12 @@ from dscheck.results.marked_text import (
 from dscheck.results.verdict import CheckResult, PropertyResult
 from dscheck.traces.finding import TraceFinding, Witness
 
-_Part = TypeVar("_Part")
 _OPERATION = lazy_pattern(r"\S+ (?:(.+) \(invoked at line \d+\)|(.+ \(never returned\)))", re.DOTALL)
 _TIMELINE_ROW = lazy_pattern(r"^ +(\+[^·\n]+) · (.+)", re.MULTILINE)
 _DATED_TRUTH = lazy_pattern(r"(?:true|false) \w")
 
 
-def migrated(part: _Part) -> _Part:
+def migrated[Part](part: Part) -> Part:
     """Complete an older report, or a part of it, together with all the records that it contains."""
     value: Any = part
     if type(part) is tuple:
@@ -38,7 +37,7 @@ def migrated(part: _Part) -> _Part:
     elif is_dataclass(part):
         value = replace(value, **{one.name: migrated(getattr(value, one.name)) for one in fields(value)})
         value = replace(value, **_recovered_fields(value))
-    completed: _Part = value
+    completed: Part = value
     return completed
 
 

@@ -59,7 +59,7 @@ def _extremes(cell: SweepCell) -> tuple[float, float] | None:
         return float(cell.least.low), float(cell.greatest.high)
     try:
         value = float(Fraction(cell.value))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
     return value, value
 

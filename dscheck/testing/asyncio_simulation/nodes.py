@@ -4,7 +4,7 @@ import math
 from collections.abc import Awaitable, Callable
 from contextvars import Context
 from enum import Enum
-from typing import Any, TypeVar
+from typing import Any
 
 from dscheck.base.record import record
 from dscheck.base.wording import listed
@@ -14,7 +14,6 @@ from dscheck.testing.asyncio_simulation.sockets import SocketTable
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.recorder import text_of_name, text_of_role
 
-Result = TypeVar("Result")
 _MAX_PLACES = 3
 
 # How an enum member is recorded in the fields that hold only a string or an integer.
@@ -54,7 +53,9 @@ class SimulatedNode:
         """Record that the node takes an action of the spec. Call this before the action's messages are sent."""
         self.record(action=name, args=args)
 
-    async def operation(self, function: str, value: Any, awaitable: Awaitable[Result], *, key: Any = None) -> Result:
+    async def operation[Result](
+        self, function: str, value: Any, awaitable: Awaitable[Result], *, key: Any = None
+    ) -> Result:
         """Await a client operation and record it for the linearizability check.
 
         After an exception, a cancellation or a crash, the operation may or may not take effect.

@@ -366,7 +366,7 @@ class Runner:
 def _error_of(function: Callable[[], None]) -> BaseException | None:
     try:
         function()
-    except (KeyboardInterrupt, MemoryError):
+    except KeyboardInterrupt, MemoryError:
         raise
     except BaseException as error:  # noqa: BLE001 - includes `pytest.fail`, `sys.exit` and a cancelled main task
         return error

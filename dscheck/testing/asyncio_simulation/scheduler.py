@@ -97,7 +97,7 @@ class Scheduler:
                 break
             try:
                 self._take_step(effect)
-            except (Exception, Escape, asyncio.CancelledError):  # noqa: BLE001 - the program has not recovered
+            except Exception, Escape, asyncio.CancelledError:  # noqa: BLE001 - the program has not recovered
                 break
             held = [error for node in cluster.running.values() for error in node.loop.unretrieved()]
             remaining = [error for error in remaining if any(_has_caused(error, later) for later in held)]

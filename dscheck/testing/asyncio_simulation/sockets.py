@@ -13,14 +13,13 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import wraps
 from heapq import heappop, heappush
-from typing import Any, Self, TypeVar, cast
+from typing import Any, Self, cast
 
 from dscheck.testing.asyncio_simulation.event_log import EventLog
 from dscheck.testing.asyncio_simulation.isolation import active_run, escape
 from dscheck.testing.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet
 
 Address = tuple[str, int]
-Method = TypeVar("Method", bound=Callable[..., Any])
 _MAX_DATAGRAM = 65_507
 _SMALL_BUFFER_BYTES = 65_536  # More unread data than this can fill the buffers of a real connection.
 _DATAGRAM_BUFFER_BYTES, _DATAGRAM_OVERHEAD_BYTES = 212_992, 1024  # the default of Linux, and its least cost
@@ -64,7 +63,7 @@ _VALID_VALUES = {
 }
 
 
-def _with_real_arguments(method: Method) -> Method:
+def _with_real_arguments[Method: Callable[..., Any]](method: Method) -> Method:
     """Let CPython reject invalid arguments, on an object without a descriptor or family, which reaches nothing."""
     real = getattr(socket.SocketType, method.__name__)
     blank = socket.SocketType.__new__(socket.SocketType)

@@ -292,7 +292,7 @@ class TraceChecks:
         try:
             # `repr` can omit fields and abbreviate values. A pickle also shows which objects are the initial one.
             key = sha256(pickle.dumps((name, self._initial, records))).digest()
-        except (pickle.PicklingError, AttributeError, TypeError):  # as for the instances of a local class
+        except pickle.PicklingError, AttributeError, TypeError:  # as for the instances of a local class
             return run(self.trace(records))
         if key not in self._verdicts:
             self._verdicts[key] = run(self.trace(records))

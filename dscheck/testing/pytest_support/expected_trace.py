@@ -176,7 +176,7 @@ def is_other_toml(path: Path) -> bool:
     """Return whether a file is intact TOML with a foreign key, and none that resembles a typical one of a sidecar."""
     try:
         table = read_toml(path)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return not table.keys() <= set(KEYS) and not any(closest(key.lower(), _TYPICAL_KEYS, _SIMILARITY) for key in table)
 

@@ -79,7 +79,7 @@ class ResultCache:
 def _read_entry(path: Path) -> Mapping[str, Any] | None:
     try:
         entry = json.loads(path.read_text("utf-8"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return entry if isinstance(entry, dict) and "when" in entry else None
 

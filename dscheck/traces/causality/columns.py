@@ -7,7 +7,6 @@ form a matrix with one column per node.
 from collections.abc import Callable, Sequence
 from functools import cached_property, wraps
 from itertools import pairwise
-from typing import TypeVar
 
 from dscheck.base.limits import default_memory_limit
 from dscheck.base.record import record
@@ -15,8 +14,6 @@ from dscheck.host.memory import resident_bytes
 from dscheck.traces.events.arrays import Numbers, grouped_order, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import PackedEvents, packed
-
-_Derived = TypeVar("_Derived")
 
 _CLAMP = 1 << 62
 _ALWAYS_FITS = 1 << 28  # bytes
@@ -82,14 +79,14 @@ class Columns:
         return np.arange(1, len(self.index) + 1) - self.starts[self.node]
 
 
-def once_per_trace(compute: Callable[[Trace], _Derived]) -> Callable[[Trace], _Derived]:
+def once_per_trace[Derived](compute: Callable[[Trace], Derived]) -> Callable[[Trace], Derived]:
     """Decorate a function of a trace, so that all checks share its result. Nobody may modify that result."""
 
     @wraps(compute)
-    def shared(trace: Trace) -> _Derived:
+    def shared(trace: Trace) -> Derived:
         if compute not in trace.derived:
             trace.derived[compute] = compute(trace)
-        result: _Derived = trace.derived[compute]
+        result: Derived = trace.derived[compute]
         return result
 
     return shared

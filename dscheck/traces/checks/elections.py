@@ -167,7 +167,8 @@ def statuses_in(trace: Trace) -> list[Status]:
     of_logger = {key for one in detailed if one.role and one.other for key in _OF_LOGGER if key in one.other}
     peer_keys = [key for key in PEER_SYNONYMS if key not in of_logger]
     for rank, one in zip(ranks.tolist(), detailed, strict=True):
-        statuses[rank] = Status(*statuses[rank][:4], *group_of(one), statuses[rank].reported, _is_heard(one, peer_keys))
+        group, synonym = group_of(one)
+        statuses[rank] = statuses[rank]._replace(group=group, synonym=synonym, is_heard=_is_heard(one, peer_keys))
     return statuses
 
 

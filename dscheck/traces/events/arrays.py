@@ -18,14 +18,14 @@ __all__ = [
     "ranges",
 ]
 
+# These only tell the reader what an array holds, since mypy does not read the stubs of NumPy; see pyproject.toml.
+type Numbers = Any  # signed integers
+type Bytes = Any
+type Marks = Any  # Booleans
+type Matrix = Any  # rows of signed integers
+
 if TYPE_CHECKING:
     import numpy as np
-    import numpy.typing as npt
-
-    Numbers = npt.NDArray[np.signedinteger[Any]]
-    Bytes = npt.NDArray[np.uint8]
-    Marks = npt.NDArray[np.bool_]
-    Matrix = npt.NDArray[np.signedinteger[Any]]
 else:
 
     class _Numpy:
@@ -39,7 +39,6 @@ else:
             return attribute
 
     np = _Numpy()
-    Numbers = Bytes = Marks = Matrix = Any
 
 
 def distinct_numbers(numbers: Numbers) -> Numbers:

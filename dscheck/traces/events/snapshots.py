@@ -9,11 +9,10 @@ from dataclasses import is_dataclass
 from inspect import getattr_static
 from io import BytesIO
 from types import FunctionType
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from dscheck.traces.events.recorded_values import ATOMIC_TYPES, COLLECTIONS, parts_of
 
-Value = TypeVar("Value")
 _MAX_BUILT_IN_DEPTH = 8  # A deeper value may contain itself.
 
 
@@ -38,7 +37,7 @@ class Snapshots:
         self.classes: set[str] = set()
         self._copies: dict[int, _Copy] = {}
 
-    def of(self, value: Value) -> Value:
+    def of[Value](self, value: Value) -> Value:
         """Return a copy of a value."""
         if type(value) in ATOMIC_TYPES:
             return value
@@ -47,7 +46,7 @@ class Snapshots:
         except _NotBuiltIn:
             return self._copy_with_objects(value)
 
-    def _copy_with_objects(self, value: Value) -> Value:
+    def _copy_with_objects[Value](self, value: Value) -> Value:
         copied: dict[int, Any] = {}
         copy = deepcopy(value, copied)
         kept: dict[int, Any] = {}

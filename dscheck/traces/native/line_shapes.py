@@ -68,7 +68,7 @@ def join_spans(library: ctypes.CDLL, text: Bytes, starts: Numbers, ends: Numbers
     """Return the texts in some spans, each followed by a newline."""
     joined = np.empty(int((ends - starts).sum()) + len(starts), np.uint8)
     _call(library.join_spans, text, *_offsets(starts, ends), len(starts), joined)
-    return joined.tobytes()
+    return bytes(joined.data)
 
 
 def _offsets(*columns: Numbers) -> list[Numbers]:
@@ -118,7 +118,7 @@ class FreeText:
         arguments = (rows, *rows.shape, columns, len(slots), self.text, self._spans, self._firsts[lines])
         out = np.empty(_call(self.library.fill_slots, *arguments, 0), np.uint8)
         _call(self.library.fill_slots, *arguments, out)
-        return out.tobytes()
+        return bytes(out.data)
 
 
 def _call(function: Any, *arguments: int | Bytes | Numbers) -> int:

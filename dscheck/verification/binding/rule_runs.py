@@ -220,7 +220,7 @@ def _checked_spec(path: str) -> CheckedSpec | None:
 
     try:
         return read_spec(SourceFile.read(Path(path)))
-    except (OSError, SpecError):  # Loading the spec reports it.
+    except OSError, SpecError:  # Loading the spec reports it.
         return None
 
 

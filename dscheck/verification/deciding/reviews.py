@@ -14,7 +14,7 @@ Doubts that concern only one check, or one claim of a rule, are part of that che
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Generic, NamedTuple, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.traces.causality.late_sends import with_doubt_of_cycles
 from dscheck.traces.checks import (
@@ -55,10 +55,8 @@ if TYPE_CHECKING:
     from dscheck.verification.binding.rule_runs import RuleRun
     from dscheck.verification.deciding.declared_runs import Declarations, DeclaredCase
 
-C = TypeVar("C")  # what the rows of a table may consult
 
-
-class Review(NamedTuple, Generic[C]):
+class Review[C](NamedTuple):
     """A row that revises each finding of some checks, if it has one of some outcomes."""
 
     name: str
@@ -71,7 +69,7 @@ class Review(NamedTuple, Generic[C]):
         return finding.check in self.checks and finding.outcome in self.outcomes
 
 
-class JointReview(NamedTuple, Generic[C]):
+class JointReview[C](NamedTuple):
     """A row that sees all findings of a run, and may add one."""
 
     name: str
@@ -110,7 +108,7 @@ def _with_declarations(name: str, revise: Callable[[TraceResult, Declarations], 
     )
 
 
-Table: TypeAlias = Sequence[Review[C] | JointReview[C]]
+type Table[C] = Sequence[Review[C] | JointReview[C]]
 
 EVERY_CHECK = (*NAMES, INPUT)
 EXCLUSION = (single_leader.CHECK, mutual_exclusion.CHECK)
@@ -251,7 +249,7 @@ def checked_and_reviewed(check: Check, table: Sequence[Review[Case]], case: Case
     return finding
 
 
-def reviewed(result: TraceResult, table: Table[C], case: C) -> TraceResult:
+def reviewed[C](result: TraceResult, table: Table[C], case: C) -> TraceResult:
     """Apply a table to the findings of a run."""
     for row in table:
         if isinstance(row, JointReview):

@@ -251,7 +251,7 @@ class TraceSpecs:
             of_time = () if is_timed else time_notes(plan.configuration, keeps_order=False)
             of_model = self._model_notes(path, trace, file) if as_model else ()
             return (*of_model, *instance_notes(*settings), *of_time, *search_notes(plan))
-        except (OSError, SpecError):
+        except OSError, SpecError:
             return ()
 
     def _model_notes(self, path: str, trace: Trace, file: str) -> Iterator[str]:

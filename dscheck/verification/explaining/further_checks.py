@@ -112,9 +112,7 @@ def _word_for_entries(files: Sequence[str], options: VerifyOptions) -> EntryWord
     return entry_word(unstated(lines, options.words))
 
 
-def _tried(
-    word: EntryWord, sources: Sequence[str | Trace], options: VerifyOptions, trial: Trial
-) -> TraceReport | None:
+def _tried(word: EntryWord, sources: Sequence[str | Trace], options: VerifyOptions, trial: Trial) -> TraceReport | None:
     """Verify the logs with a word. Return None if it is refused, or if they are too long or cannot be read again."""
     files = [source for source in sources if isinstance(source, str)]
     if not all(map(can_read_again, files)):
@@ -124,7 +122,7 @@ def _tried(
     proposed = Suggestion("", words={word.text: word.meaning}, fields=word.fields).applied_to(options)
     try:
         return trial(replace(proposed, context=0, drawn_from=None))
-    except (TraceError, UserError):
+    except TraceError, UserError:
         return None
 
 

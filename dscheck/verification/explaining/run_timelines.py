@@ -111,7 +111,7 @@ def _timeline(run: RunResult, options: VerifyOptions) -> RunTimeline:
             traces = read_traces([run.trace], options.format, options.reading)
         if len(traces) == 1 and (history := history_of(traces[0].events)):
             return _with_operations(timeline, run, traces[0], history, log.start)
-    except (TraceError, HistoryError):  # The verdict says what is wrong with the file.
+    except TraceError, HistoryError:  # The verdict says what is wrong with the file.
         pass
     return timeline
 

@@ -143,7 +143,7 @@ def _quoted(report: TraceReport, sources: Sequence[str | Trace], options: Verify
         with explaining():
             report = with_quotations(report, files, options)
             report = with_excerpts(report, files, options)
-    except (LimitReached, MemoryError):  # The verdict stands without its lines.
+    except LimitReached, MemoryError:  # The verdict stands without its lines.
         return report
     except KeyboardInterrupt:
         return replace(report, interrupted=True)

@@ -68,9 +68,7 @@ def by_logs(trace: Trace, *, is_declared: bool) -> Iterator[OtherNodes]:
     yield from _by_pieces(trace, event_names)
 
 
-def by_processes(
-    trace: Trace, nodes: Sequence[str], output: NodeOutput, *, captures_pid: bool
-) -> Iterator[OtherNodes]:
+def by_processes(trace: Trace, nodes: Sequence[str], output: NodeOutput, *, captures_pid: bool) -> Iterator[OtherNodes]:
     """If the processes of one of some nodes write in turns, make each a node that ends at its last line.
 
     Args:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from dscheck.base.progress import Observer
 from dscheck.base.record import record
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from dscheck.verification.binding.plain.binding import Binding
     from dscheck.verification.binding.rule_runs import RuleRun
 
-Recheck: TypeAlias = Callable[[TraceFinding], TraceFinding]  # repeats the check of a finding under another reading
+type Recheck = Callable[[TraceFinding], TraceFinding]  # repeats the check of a finding under another reading
 
 
 class PassContext:

@@ -410,7 +410,7 @@ def test_program_with_32_bits_is_refused(disk, tmp_path):
     try:
         subprocess.run(build, input=source, text=True, capture_output=True, check=True)
         subprocess.run([program], check=True)
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         pytest.skip("needs a compiler and a kernel for 32-bit x86")
     subprocess.run([program], preexec_fn=disk.enter, check=True)
     assert_unsupported(lambda: disk.lose(1))

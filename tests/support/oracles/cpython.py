@@ -82,7 +82,7 @@ def result_in_cpython(body, values):
             exec(_compiled(body), names)
         except OverflowError:
             return TOO_LARGE
-        except (LookupError, TypeError, ValueError, ZeroDivisionError):
+        except LookupError, TypeError, ValueError, ZeroDivisionError:
             return FAILS
         results.append({name: names[name] for name in VARIABLES})
     assert all(result == results[0] for result in results), f"accepted, but depends on the order:\n{body}\n{values}"

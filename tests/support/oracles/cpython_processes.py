@@ -68,7 +68,7 @@ def first_difference(program, system):
                 for method in (*path, name):
                     getattr(after, method)()
                 has_failed = False
-            except (LookupError, ValueError):
+            except LookupError, ValueError:
                 has_failed = True
             except AttributeError:  # A stored view is no set, so the class is not valid Python.
                 continue

@@ -114,7 +114,7 @@ def check_seed(seed, runs=10):
     """Like `check_lemmas`, for a generated protocol. Return None if it is invalid or refused."""
     try:
         return check_lemmas(system_of(certified_protocol(seed)), Random(seed), runs)
-    except (SpecError, Refused):
+    except SpecError, Refused:
         return None
     except AssertionError as contradiction:
         contradiction.add_note(f"seed {seed}")

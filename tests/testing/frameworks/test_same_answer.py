@@ -183,7 +183,7 @@ def result_of(assertion, *arguments, **keywords):
         warnings.simplefilter("always")
         try:
             assertion(*arguments, **keywords)
-        except (AssertionError, dscheck.TraceError):
+        except AssertionError, dscheck.TraceError:
             return "fails"
     return "warns" if any(warning.category is UserWarning for warning in issued) else "passes"
 

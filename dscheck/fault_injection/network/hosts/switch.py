@@ -60,7 +60,7 @@ class HostSwitch(Switch):
     def _forward(self, packet: Packet, sender: str) -> None:
         try:
             flow, transport = flow_of(packet)
-        except (struct.error, IndexError):  # Only a raw socket can send a truncated header.
+        except struct.error, IndexError:  # Only a raw socket can send a truncated header.
             return
         protocol, _, target, _, port = flow
         if protocol == UDP:

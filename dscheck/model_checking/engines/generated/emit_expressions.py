@@ -286,5 +286,5 @@ def _text(names: Names, expression: Expression) -> str:
             return unrolled
     try:
         return text(unrolls=False)
-    except (TooLong, RecursionError):
+    except TooLong, RecursionError:
         return f"{names.formula(expression)}(state, before)"

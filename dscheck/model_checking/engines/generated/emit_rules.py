@@ -29,7 +29,7 @@ def emit_edges(names: Names, *, fair: bool = False) -> str:
                 _RuleWriter(names, number, lines, fair=fair).write()
             functions += [*lines.lines, ""]
             calls.append(f" rule_{number}({arguments})")
-        except (TooLong, RecursionError):
+        except TooLong, RecursionError:
             calls.append(f" by_definition({number}, {arguments})  # {rule.name}")
     lists = (" obligations = []", " add_obligations = obligations.append") if fair else ()
     head = (f"def {'fair_edges' if fair else 'edges'}(state):", " found = []", " add = found.append", *lists)

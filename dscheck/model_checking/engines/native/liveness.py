@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 from itertools import compress
-from typing import TYPE_CHECKING, TypeVar, cast
+from typing import TYPE_CHECKING, cast
 
 from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.limits import LimitReached, SearchEnd, end_of
@@ -35,8 +35,6 @@ from dscheck.model_checking.semantics.replay import Schedule, ScheduledStep
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.reduced_stepper import ReducedStepper
     from dscheck.model_checking.engines.reductions.permutations import NewIds, Symmetry
-
-_Result = TypeVar("_Result")
 
 
 @record
@@ -122,9 +120,9 @@ class LivenessChecker:
                 break
         return [query for query in queries if id(query) not in holding]
 
-    def _follow(self, call: Callable[[], _Result], cancel: Callable[[], None]) -> _Result:
+    def _follow[Result](self, call: Callable[[], Result], cancel: Callable[[], None]) -> Result:
         """Return the result of a long call of the runtime, or raise `LimitReached` if it had to be cancelled."""
-        results: list[_Result] = []
+        results: list[Result] = []
         if end := self.supervisor.follow(self.search, lambda: results.append(call()), cancel):
             raise LimitReached(end)
         return results[0]

@@ -3,7 +3,6 @@
 import ctypes
 from collections.abc import Iterator, Sequence
 from functools import cached_property
-from typing import TypeAlias
 
 from dscheck.model_checking.engines.interpreter import InterpreterStepper
 from dscheck.model_checking.engines.native.bytecode.compiler import Compiled
@@ -16,8 +15,8 @@ from dscheck.model_checking.model.system import Obligation
 from dscheck.model_checking.search.stepper import FairEdge
 from dscheck.model_checking.semantics.fairness import KeyedObligation
 
-Words: TypeAlias = tuple[int, ...]  # a packed state
-Row: TypeAlias = "ctypes.Array[ctypes.c_uint32]"  # an unpacked state: the number of a value per slot
+type Words = tuple[int, ...]  # a packed state
+type Row = ctypes.Array[ctypes.c_uint32]  # an unpacked state: the number of a value per slot
 _KEY_LENGTH_BITS = 8  # the first item of an obligation holds its number above the length of its key
 
 

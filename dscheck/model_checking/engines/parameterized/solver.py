@@ -76,7 +76,7 @@ class Arithmetic:
 def _is_unsatisfiable(solver: Any) -> bool | None:
     try:
         return not smt.check(solver, Deadline(_MAX_CPU_SECONDS, counts_cpu_time=True))
-    except (smt.GaveUp, DeadlineExceeded):
+    except smt.GaveUp, DeadlineExceeded:
         return None
 
 

@@ -5,14 +5,14 @@ taken with a probability proportional to its weight and leads to a node.
 """
 
 from collections.abc import Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
 
-Numbers: TypeAlias = npt.NDArray[np.integer[Any]]
-Floats: TypeAlias = npt.NDArray[np.float64]
-Mask: TypeAlias = npt.NDArray[np.bool_]
+type Numbers = npt.NDArray[np.integer[Any]]
+type Floats = npt.NDArray[np.float64]
+type Mask = npt.NDArray[np.bool_]
 
 
 class Label(NamedTuple):

@@ -96,7 +96,7 @@ class _Sweeper:
         return result
 
 
-@np.errstate(over="ignore")
+@np.errstate(over="ignore")  # type: ignore[untyped-decorator]
 def iterate_component(iteration: Iteration, component: int) -> tuple[bool, int]:
     """Run some Jacobi sweeps on a component. Return whether it has converged, and the branch updates spent."""
     nodes = iteration.nodes(component)

@@ -161,4 +161,4 @@ def _struct_of(process: DecisionProcess) -> DecisionProcessStruct:
 def _address(array: npt.NDArray[Any]) -> int:
     """Return the address of an array's items. The caller must keep the array alive."""
     assert array.flags.c_contiguous
-    return array.ctypes.data
+    return int(array.ctypes.data)

@@ -112,7 +112,7 @@ class ReachabilitySolver:
         return idle_states(self._model) | recurrent_states(self._model, self._ends, self._kernels)
 
     @staticmethod
-    @np.errstate(all="ignore")
+    @np.errstate(all="ignore")  # type: ignore[untyped-decorator]
     def _optimal(process: DecisionProcess, solution: Solution, numbers: Numbers) -> DecisionProcess:
         """Keep the choices that are optimal as far as the bounds can tell. `numbers` maps nodes to those solved."""
         low = solution.node_low[numbers]

@@ -10,7 +10,6 @@ delivery which fails may be prioritised, because any failure ends a proof.
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
-from typing import TypeVar
 
 import z3
 
@@ -42,7 +41,6 @@ HANDLER_BUDGET = 10_000_000
 _ROWS_PER_MEASUREMENT = 4  # Reading the statistics takes as long as an easy query.
 
 Row = int  # Bit i is the value of test i.
-_Node = TypeVar("_Node")
 
 
 def delivery_condition(system: System, handler: Rule, seen: Sequence[Observation], terms: Terms) -> Expression:
@@ -126,13 +124,13 @@ def _atoms(formula: Expression) -> list[Expression]:
     return [formula]
 
 
-def _decision_tree(
-    tests: Sequence[_Node],
+def _decision_tree[Node](
+    tests: Sequence[Node],
     rows: frozenset[Row],
-    inside: _Node,
-    outside: _Node,
-    branch: Callable[[_Node, _Node, _Node], _Node],
-) -> _Node:
+    inside: Node,
+    outside: Node,
+    branch: Callable[[Node, Node, Node], Node],
+) -> Node:
     """Return the tree of `branch(test, then, otherwise)` that leads to `inside` in exactly these rows."""
     if not rows:
         return outside

@@ -8,7 +8,7 @@ system, and `depths` claims nothing that the original system does not satisfy.
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import field, replace
-from typing import TYPE_CHECKING, Any, Protocol, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, Self
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.internal_errors import NotConfirmed
@@ -28,7 +28,6 @@ from dscheck.model_checking.semantics.step import Transition, rule_transitions
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.local_steps import LocalStepperFactory
 
-_Result = TypeVar("_Result")
 _RealStart = Callable[[State], State]
 _MAX_REPEATED_STEPS = 10_000
 
@@ -95,7 +94,7 @@ class AnalysisCache:
         self._results: list[tuple[object, Any]] = []  # systems are not hashable
         self._latest: tuple[object, Any] | None = None
 
-    def get(self, key: object, analyse: Callable[[], _Result], limits: Limits) -> _Result:
+    def get[Result](self, key: object, analyse: Callable[[], Result], limits: Limits) -> Result:
         """Return the result of `analyse`, which is called only if no equal key has one.
 
         The key must contain everything that the result depends on and that differs between the passes of a check.
@@ -103,7 +102,7 @@ class AnalysisCache:
         Raises:
             Refused: the analysis failed, now or before.
         """
-        result: _Result | Refused | None = next((result for known, result in self._results if known == key), None)
+        result: Result | Refused | None = next((result for known, result in self._results if known == key), None)
         if result is None:
             try:
                 with guarded(limits):
@@ -115,13 +114,13 @@ class AnalysisCache:
             raise copy(result)
         return result
 
-    def get_latest(self, key: object, build: Callable[[], _Result], limits: Limits) -> _Result:
+    def get_latest[Result](self, key: object, build: Callable[[], Result], limits: Limits) -> Result:
         """Like `get`, for a result so large that only the latest one is kept. A refusal is not kept."""
         if self._latest is None or self._latest[0] != key:
             self._latest = None  # Its memory is needed.
             with guarded(limits):
                 self._latest = key, build()
-        result: _Result = self._latest[1]
+        result: Result = self._latest[1]
         return result
 
 

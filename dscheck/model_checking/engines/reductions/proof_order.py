@@ -7,7 +7,7 @@ from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import OutOfMemory, SearchEnd, guarded
@@ -42,8 +42,6 @@ from dscheck.model_checking.search.exploration import Coverage, Exploration
 
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.reductions.timed_pruning import Pruning
-
-_Result = TypeVar("_Result")
 
 
 def _continued(attempt: Attempt, pause_after: int | None) -> Order:
@@ -162,7 +160,7 @@ class _ReducedRanks:
         self._context.log.decisions += (failure.message for failure in refuted)
         return bool(refuted)
 
-    def _analysed(self, name: str, analyse: Callable[..., _Result], argument: object) -> _Result | None:
+    def _analysed[Result](self, name: str, analyse: Callable[..., Result], argument: object) -> Result | None:
         context = self._context
         key = (name, argument, self._problem.system)
         try:
@@ -274,7 +272,7 @@ def _pruning(hull: Attempt, context: ReductionContext, wanted: Sequence[str]) ->
     try:
         with guarded(context.limits()):
             pruning = Pruning(hull.problem.system, wanted, context.walks, seen or Coverage())
-    except (OutOfMemory, MemoryError):
+    except OutOfMemory, MemoryError:
         context.log.record(dict.fromkeys(wanted, "the analysis ran out of memory"))
         return None
     context.log.record(pruning.refusals)

@@ -14,7 +14,7 @@ So the new system is symmetric, and it either fails or simulates the exact one.
 """
 
 from dataclasses import is_dataclass, replace
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from dscheck.base.diagnostics import Refused, SpecError
 from dscheck.base.source import Span
@@ -66,7 +66,6 @@ _COPYING = frozenset({
     "list", "map", "put", "lookup", "remove_keys", "length", "item", "concatenate", "field", "replace", "kind",
     "payload", "front", "rest", "without", "insert", "add", "take", "positions",
 })  # fmt: skip
-_Tree = TypeVar("_Tree")
 
 
 def tie_breaking_clock(system: System) -> Variable:
@@ -150,10 +149,10 @@ class _Issuers:
         self._issued = Record("issued timestamp·", (("position", Stamp()), ("issuer", self._ids)))
         self._domains: dict[Domain, Domain] = {}
 
-    def rewrite(self, tree: _Tree) -> _Tree:
+    def rewrite[Tree](self, tree: Tree) -> Tree:
         """Rewrite any part of a system. A refusal gets the innermost location that is known."""
         try:
-            return cast("_Tree", self._rewrite(tree))
+            return cast("Tree", self._rewrite(tree))
         except Prevented as cause:
             cause.span = cause.span or getattr(tree, "span", None) or getattr(tree, "statement", None)
             raise

@@ -119,7 +119,7 @@ class ProofProcess:
                     self.obstacle = self._follow(child, job)
                 finally:
                     child.kill()
-        except (OSError, EOFError, pickle.UnpicklingError, RecursionError):
+        except OSError, EOFError, pickle.UnpicklingError, RecursionError:
             if not self._is_stopped:
                 self.obstacle = "its process could not be started, or was ended"
         finally:

@@ -70,7 +70,7 @@ class StoppableThread:
         try:
             with guarded(limits, self._seconds_since_stop, has_grace=False):
                 work()
-        except (Refused, KeyboardInterrupt, MemoryError):
+        except Refused, KeyboardInterrupt, MemoryError:
             pass  # The thread that started this one does not depend on it, and notices a limit itself.
         except Exception as error:  # noqa: BLE001  (raised again by that thread)
             self.error = error

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping
 from dataclasses import fields, replace
 from operator import is_not
-from typing import Any, TypeVar, cast, get_args
+from typing import Any, cast, get_args
 
 from dscheck.model_checking.model.analysis.traversal import EXPRESSION_CLASSES, inner_fields
 from dscheck.model_checking.model.effects import Choose, Effect, Effects, ForEach, If, LetIn
@@ -12,7 +12,6 @@ from dscheck.model_checking.model.system import Definition, EffectTest, Instance
 from dscheck.model_checking.model.temporal import Atom, Compound
 
 _HOLDERS = (*get_args(Effect), Rule, Parameter, Property, Instance, Atom, Compound, Definition, EffectTest)
-_Tree = TypeVar("_Tree")
 
 
 def rewritten(expression: Expression, change: Callable[[Expression], Expression | None]) -> Expression:
@@ -34,7 +33,7 @@ def rewritten(expression: Expression, change: Callable[[Expression], Expression 
     return replace(expression, **parts) if parts else expression
 
 
-def rewritten_in(tree: _Tree, change: Callable[[Expression], Expression | None]) -> _Tree:
+def rewritten_in[Tree](tree: Tree, change: Callable[[Expression], Expression | None]) -> Tree:
     """Apply `rewritten` to every expression in effects, rules or properties."""
     result: Any = tree
     if type(result) in EXPRESSION_CLASSES:
@@ -45,7 +44,7 @@ def rewritten_in(tree: _Tree, change: Callable[[Expression], Expression | None])
         result = replace(
             result, **{field.name: rewritten_in(getattr(result, field.name), change) for field in fields(result)}
         )
-    return cast("_Tree", result)
+    return cast("Tree", result)
 
 
 def map_effects(effects: Effects, change: Callable[[Effect], Effects | None]) -> Effects:

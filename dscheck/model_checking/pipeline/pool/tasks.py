@@ -4,7 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from enum import Enum, auto
-from typing import Any, Generic, NamedTuple, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol
 
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress
@@ -23,9 +23,7 @@ class Interruptible(Protocol):
         """Whether the user has stopped the task."""
 
 
-_Result = TypeVar("_Result", bound=Interruptible)
-
-Work = Callable[[Any, Observer, bool], _Result]
+type Work[Result: Interruptible] = Callable[[Any, Observer, bool], Result]
 """Runs a task, given its context, an observer, and whether to skip it because the user has pressed Ctrl-C."""
 
 
@@ -57,7 +55,7 @@ class Usage(NamedTuple):
         return timeout is not None and self.seconds >= timeout and self.thread_ratio >= _MIN_GAIN
 
 
-class Task(ABC, Generic[_Result]):
+class Task[Result: Interruptible](ABC):
     """One check, one row, or the reading of one file. The object stays in the parent.
 
     Attributes:
@@ -68,7 +66,7 @@ class Task(ABC, Generic[_Result]):
         needs_two_cores: Whether a guided search or a proof takes a second core, which would count against a timeout.
     """
 
-    def __init__(self, context: object, work: Work[_Result]) -> None:
+    def __init__(self, context: object, work: Work[Result]) -> None:
         self.context = context
         self.work = work
         self.place = Place.SHARED
@@ -76,7 +74,7 @@ class Task(ABC, Generic[_Result]):
         self.needs_two_cores = False
 
     @abstractmethod
-    def finish(self, result: _Result, usage: Usage | None) -> Iterable[Task[Any]]:
+    def finish(self, result: Result, usage: Usage | None) -> Iterable[Task[Any]]:
         """Take the result, and return the tasks that follow, or this one again. `usage` is None if none ran beside."""
 
     @abstractmethod

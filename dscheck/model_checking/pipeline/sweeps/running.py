@@ -5,7 +5,6 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from dscheck.base.diagnostics import Severity
 from dscheck.base.limits import LimitReached, guarded
@@ -28,9 +27,6 @@ DEFAULT_TIMEOUT = 10.0  # Seconds for all searches of one row.
 
 RowObserver = Callable[[SweepTable, SweepRow], None]
 """Receives the heading of a table with each of its rows, in the order in which they finish."""
-
-
-_Result = TypeVar("_Result")
 
 
 def sweep_paths(
@@ -105,7 +101,7 @@ class _Runner:
         self.pool.run(tasks)
         return [task.result() for task in tasks]
 
-    def completing(self, task: Callable[[], _Result]) -> _Result:
+    def completing[Result](self, task: Callable[[], Result]) -> Result:
         """Return the result of a short task between searches. Ctrl-C stops the sweep, but loses no finished row."""
         try:
             return task()

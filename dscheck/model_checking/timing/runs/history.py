@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
-from typing import TypeVar
 
 from dscheck.base.record import record
 from dscheck.model_checking.model.domains import Value
@@ -17,7 +16,6 @@ from dscheck.model_checking.semantics.replay import Run
 from dscheck.model_checking.semantics.step import Transition, initial_timing, rule_transitions
 
 Clock = tuple[str, int]  # A process set and the index of the process.
-_Queue = TypeVar("_Queue")
 
 
 def reading_name(clock: Clock | None, instant: int) -> str:
@@ -31,7 +29,7 @@ def owner_of(timer: Value) -> Clock:
     return process, timer[1]
 
 
-def renamed(queues: Mapping[Value, _Queue], changes: Sequence[Value]) -> dict[Value, _Queue]:
+def renamed[Queue](queues: Mapping[Value, Queue], changes: Sequence[Value]) -> dict[Value, Queue]:
     """Return the queues that are not empty, under the keys that they have after a step with these changes."""
     keys = {one.key: one.after[0] for one in map(ZoneChange._make, changes) if one.operation == Operation.RENAME}
     return {keys.get(key, key): queue for key, queue in queues.items() if queue}

@@ -56,6 +56,6 @@ def _index(system: System, tokens: list[str]) -> int:
                 index = evaluate_constant(expression, constants)
                 if not isinstance(index, bool):
                     return index
-    except (SpecError, NotConstantError):
+    except SpecError, NotConstantError:
         pass
     raise Unreadable(f"`{text}` is not the number of a process", _REMEDY)

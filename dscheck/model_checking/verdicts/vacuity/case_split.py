@@ -32,7 +32,7 @@ def is_always_true(system: System, formula: Expression, stored: Stored) -> bool:
     """Return whether a formula is true for these values, and any of the other variables. False if that is undecided."""
     try:
         return _CaseSplit(system, stored).is_always_true(formula, {})
-    except (_TooMuchWork, RecursionError):
+    except _TooMuchWork, RecursionError:
         return False
 
 
@@ -40,7 +40,7 @@ def value_given(system: System, expression: Expression, values: Mapping[str, Val
     """Return the value of an expression if each entry of these variables has its given value, or else `UNKNOWN`."""
     try:
         value = _GivenValues(system, values).value(expression, {})
-    except (_TooMuchWork, RecursionError):
+    except _TooMuchWork, RecursionError:
         return UNKNOWN
     return value if is_exact(value) else UNKNOWN
 

@@ -41,7 +41,7 @@ class StoredValues:
         if variable not in self._found:
             try:
                 self._found[variable] = self._least_fixed_point(variable) or None
-            except (_AnyValue, StepFailed, Undefined):
+            except _AnyValue, StepFailed, Undefined:
                 self._found[variable] = None
         return self._found[variable]
 

@@ -254,4 +254,4 @@ def _inverse(permutation: Numbers) -> Numbers:
 
 def _view(numbers: Any) -> memoryview:
     """Return a view that is as compact as the array, but much faster to index from Python."""
-    return np.ascontiguousarray(numbers).data
+    return memoryview(np.ascontiguousarray(numbers))

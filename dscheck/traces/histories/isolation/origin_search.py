@@ -52,7 +52,7 @@ def find_attribution(
     try:
         if not smt.check(solver, Deadline(seconds, counts_cpu_time=True)):
             return None
-    except (smt.GaveUp, DeadlineExceeded):
+    except smt.GaveUp, DeadlineExceeded:
         raise BudgetExhausted from None
     model = solver.model()
     values = {name.name(): model[name].sexpr() for name in model.decls() if name.name().startswith(("commit", "cut"))}

@@ -114,7 +114,7 @@ class NativeTrials:
             search.begin_turn(max_nodes, max_nodes)
             while steps := search.run(_QUANTUM):
                 budget.spend(steps // _STEPS_PER_WORK_UNIT)
-            return search.results.item(Result.DECISION) == Decision.NOT_LINEARIZABLE
+            return bool(search.results.item(Result.DECISION) == Decision.NOT_LINEARIZABLE)
 
 
 def _run_turn(

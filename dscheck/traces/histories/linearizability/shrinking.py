@@ -10,7 +10,6 @@ from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from itertools import filterfalse, islice
-from typing import TypeVar
 
 from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.base.record import record
@@ -27,8 +26,6 @@ NODES_FOR_FULL_HISTORY = 50_000
 _NATIVE_NODE_FACTOR = 10  # The native search counts more of its nodes, and they are far cheaper.
 _WORK_PER_NATIVE_TRIAL = 100
 _SHORT_HISTORY = 6  # operations, few enough to try all their orders
-
-_Element = TypeVar("_Element")
 
 
 @record
@@ -77,7 +74,7 @@ def shrink(part: Partition, candidates: Sequence[int], budget: WorkBudget | None
     return contradiction or _Shrinking(part, budget, native, repeatable=False).shrink(by_return)
 
 
-def minimize(kept: list[_Element], suffice: Callable[[list[_Element]], bool]) -> list[_Element]:
+def minimize[Element](kept: list[Element], suffice: Callable[[list[Element]], bool]) -> list[Element]:
     """Remove chunks of decreasing size from a list, as long as the remainder still suffices."""
     size = max(len(kept) // 2, 1)
     while True:

@@ -8,7 +8,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from enum import Enum
 from math import inf
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple
 
 from dscheck.base.record import record
 from dscheck.traces.errors import shortened
@@ -21,7 +21,6 @@ State = Any  # hashable, and opaque outside its specification
 # `write` concern a whole value; `add`, `remove` and `find` one element of a collection; `change` is any other update.
 Access = tuple[Literal["read", "write", "add", "remove", "find", "change"], Hashable, Any]
 
-_Defined = TypeVar("_Defined")
 
 _MAX_VALUE_LENGTH = 48
 _BOOLEANS: dict[Hashable, bool] = {Truth.TRUE: True, Truth.FALSE: False, 1: True, 0: False}
@@ -268,9 +267,9 @@ class ObjectType(ABC):
         return ""
 
 
-def spellings(operations: Mapping[str, _Defined], words: Mapping[str, str]) -> dict[str, _Defined]:
+def spellings[Defined](operations: Mapping[str, Defined], words: Mapping[str, str]) -> dict[str, Defined]:
     """Return the operations of a user's model by every lower-case spelling that a history may use."""
-    named: dict[str, _Defined] = {}
+    named: dict[str, Defined] = {}
     for separator in ("", "-", "_"):  # The exact name comes last, so that it takes precedence.
         named |= {name.lower().replace("_", separator): defined for name, defined in operations.items()}
     targets = named | dict(operations)

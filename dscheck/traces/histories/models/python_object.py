@@ -109,7 +109,7 @@ class PythonObject(ObjectType):
         except _REFUSALS as error:
             self._refusal = f"{name} raised {type(error).__name__}{f': {error}' if str(error) else ''}"
             return False
-        except (MemoryError, ModelError):
+        except MemoryError, ModelError:
             raise
         except (Exception, SystemExit) as error:
             remedy = "Correct the class. To refuse an operation, raise ValueError, LookupError or AssertionError."

@@ -40,7 +40,7 @@ def with_restored_replays(trace: Trace, file: str) -> Trace:
             for replay, count in pairs:
                 by_line += array("i", [replay]) * count
             replays.append((log, Replays(by_line, {}, keeps_times=True)))
-    except (AttributeError, OverflowError, TypeError, ValueError):
+    except AttributeError, OverflowError, TypeError, ValueError:
         message = f"`{GO_REPLAYS}` of the header is not what `dscheck convert` writes"
         raise TraceError(Place(file, 1), message, "convert the log again") from None
     edges = replace(trace.edges, replays=tuple(replays))

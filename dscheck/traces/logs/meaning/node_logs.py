@@ -454,7 +454,7 @@ def with_declared_node_logs(trace: Trace, file: str) -> Trace:
             logs[node] = NodeLog(
                 first, None if start is None else int(start), tuple(restarts), str(service), wordings, end
             )
-    except (AttributeError, TypeError, ValueError):
+    except AttributeError, TypeError, ValueError:
         message = f"`{NODE_LOGS}` of the header is not what `dscheck convert` writes"
         raise TraceError(Place(file, 1), message, "remove it, or convert the log again") from None
     return replace(trace, header=replace(trace.header, other=other), node_logs=logs)

@@ -55,7 +55,7 @@ def entries_at(
         if _is_document(source, form):
             return _entries_of_document(source, form, options, lines)
         return _entries_of_lines(source, str(file), form, options, lines)
-    except (TraceError, PipeNotKept):
+    except TraceError, PipeNotKept:
         return {}
 
 
@@ -63,7 +63,7 @@ def line_count(file: str) -> int:
     """Return the number of lines of a file, or 0 if it is no longer readable."""
     try:
         return sum(block.line_count for block in _blocks_of(file))
-    except (TraceError, PipeNotKept):
+    except TraceError, PipeNotKept:
         return 0
 
 

@@ -111,7 +111,7 @@ def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ..
 def _json_line(text: str) -> dict[str, Any] | None:
     try:
         value = STRICT_RECORD_DECODER.decode(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return value if isinstance(value, dict) else None
 

@@ -112,7 +112,7 @@ def looks_like(head: str, _: str) -> str | None:
             record = RECORD_DECODER.raw_decode(head.lstrip(" \t\n["))[0]
         else:
             record = json.loads(head.lstrip().split("\n", 1)[0])
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return "a line is the header of a native trace" if HEADER_LINE.search(head) else None
     if not isinstance(record, dict):
         return None

@@ -347,7 +347,7 @@ def _due_times(evidence: _Evidence, log: Numbers) -> list[float]:
 
 def _stretches(positions: Numbers, column: Numbers) -> list[Numbers]:
     """Split positions wherever their value in a column changes."""
-    return np.split(positions, np.flatnonzero(np.diff(column[positions])) + 1)
+    return list(np.split(positions, np.flatnonzero(np.diff(column[positions])) + 1))
 
 
 def _has_duplicates(values: Numbers) -> bool:

@@ -154,7 +154,7 @@ class LinePlans:
         sentence = sentence_of(entry)
         try:
             line = self._matcher.line_of(sentence, converts=converts) or as_logged(sentence, is_of_run=False)
-        except (TraceError, _Doubted):
+        except TraceError, _Doubted:
             return None
         return entry, line, parts[WRITTEN_TIME]
 

@@ -37,7 +37,7 @@ def constant(text: str) -> Any:
     """Parse JSON, falling back to the string itself."""
     try:
         return DECODER.decode(text) if _JSON_START.match(text) else text
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return text
 
 

@@ -69,10 +69,10 @@ def object_or_none(text: str) -> dict[str, Any] | None:
     is_worth_import = next(_parsed) >= _FAST_FROM or len(text) > _LONG
     try:
         value = fast_decode()(text) if is_worth_import else RECORD_DECODER.decode(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         try:  # Unlike msgspec, this accepts `NaN`, and the zero bytes that a crash leaves around a line.
             value = RECORD_DECODER.decode(text.strip("\0"))
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return None
     return value if isinstance(value, dict) else None
 
@@ -99,7 +99,7 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
         return {}
     try:
         return dict(_repetitions(_MEMBERS_DECODER.decode(text.strip("\0")), ""))
-    except (ValueError, RecursionError):  # Only msgspec can parse it, so any key may be repeated.
+    except ValueError, RecursionError:  # Only msgspec can parse it, so any key may be repeated.
         return {key: ("…", value) for key, value in parsed.items()}
 
 
@@ -111,7 +111,7 @@ def _has_all_members(text: str, parsed: dict[str, Any]) -> bool:
         return False
     try:
         return msgspec.json.encode(parsed).count(b":") == text.count(":")
-    except (ValueError, TypeError, RecursionError):  # such as a lone surrogate
+    except ValueError, TypeError, RecursionError:  # such as a lone surrogate
         return False
 
 
@@ -132,7 +132,7 @@ def is_unambiguous(text: bytes) -> bool:
     try:
         if text.count(b":") > 1:
             DECODER.decode(text.decode())
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
     return True
 

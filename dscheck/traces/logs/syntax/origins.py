@@ -16,7 +16,7 @@ from functools import lru_cache
 from itertools import pairwise
 from os.path import commonpath
 from pathlib import Path
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.files.input_files import working_directory
@@ -24,7 +24,6 @@ from dscheck.traces.logs.syntax.writer_labels import KUBERNETES_NODES, Label, la
 
 Scope = tuple[tuple[Label, str], ...]  # the labels that distinguish writers with the same name
 Instant = tuple[int, int]  # the nanoseconds of a record, and its position in its export
-_Time = TypeVar("_Time", int, Instant)
 
 _SHARED_IDS = ("", "1")  # The first process of every container has the id 1.
 WRITER = "writer"  # in `Trace.spellings`: a `ScopedName` with the name that it was given
@@ -135,7 +134,7 @@ class Namesakes:
         return tuple((label, self._log_of.get(one, "") if label is Label.FILE else one) for label, one in scope)
 
 
-def are_concurrent(lifetimes: Iterable[Collection[_Time]]) -> bool:
+def are_concurrent[Time: (int, Instant)](lifetimes: Iterable[Collection[Time]]) -> bool:
     """Return whether any two writers run at the same time, given some times of each."""
     ranges = sorted((min(instants), max(instants)) for instants in lifetimes)
     return any(start < end for (_, end), (start, _) in pairwise(ranges))

@@ -10,7 +10,7 @@ import ctypes
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from functools import cached_property
 from operator import add
-from typing import Any, Generic, NamedTuple, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol
 
 from dscheck.traces.events.arrays import Bytes, Matrix, Numbers, dense_codes, np
 from dscheck.traces.events.packed_events import CodedColumn, Numbering
@@ -113,10 +113,7 @@ class Example(Protocol):
     copies: Copies | None
 
 
-_Example = TypeVar("_Example", bound=Example)
-
-
-class RecordTable(Generic[_Example]):
+class RecordTable[SomeExample: Example]:
     """The records of some examples and of all their copies, in the order of the log.
 
     Args:
@@ -128,7 +125,7 @@ class RecordTable(Generic[_Example]):
         owners: for each record, the index of its example.
     """
 
-    def __init__(self, examples: Sequence[_Example], unusual: Sequence[int] = ()) -> None:
+    def __init__(self, examples: Sequence[SomeExample], unusual: Sequence[int] = ()) -> None:
         self.examples = examples
         self._unusual = unusual
         alone = [at for at, one in enumerate(examples) if one.copies is None]
@@ -149,9 +146,10 @@ class RecordTable(Generic[_Example]):
     def __len__(self) -> int:
         return len(self.numbers)
 
-    def example_of(self, position: int) -> _Example:
+    def example_of(self, position: int) -> SomeExample:
         """Return the example of a record."""
-        return self.examples[self.owners.item(position)]
+        owner: int = self.owners.item(position)
+        return self.examples[owner]
 
     def own_values(self, position: int, keys: Container[str]) -> dict[str, Any]:
         """Return those of some values in which a copy may differ from its example."""

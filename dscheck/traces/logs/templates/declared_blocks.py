@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import repeat
 from types import NoneType
-from typing import Any, TypeVar
+from typing import Any
 
 from dscheck.language.rules.matches import MATCH, Match, declared_time, logged_text
 from dscheck.language.rules.templates import Template
@@ -25,7 +25,6 @@ from dscheck.traces.logs.templates.message_keys import keys_in, pair_pattern
 from dscheck.traces.logs.templates.reports import action_of
 from dscheck.traces.logs.templates.rests import rest_finder
 
-_Value = TypeVar("_Value")
 # A key with more values in one block names requests or customers, not nodes, as in `client=10.0.3.7:51234`.
 _MAX_NAMES = 200
 
@@ -48,9 +47,9 @@ def declared_matches(block: EntryBlock, found: Matches) -> list[Match]:
     return list(map(Match, repeat(template), texts, _shared(processes)))
 
 
-def _shared(values: Sequence[_Value]) -> list[_Value]:
+def _shared[Value](values: Sequence[Value]) -> list[Value]:
     """Return the values with one object for all that are equal, to save memory."""
-    known: dict[_Value, _Value] = {}
+    known: dict[Value, Value] = {}
     return list(map(known.setdefault, values, values))
 
 

@@ -99,7 +99,7 @@ def containing(part: str, logged: list[Any]) -> list[float]:
 
     def test(value: Any) -> float:
         if isinstance(value, Collection):
-            return np.nan
+            return float("nan")
         return value is not None and part in str(as_text(value))
 
     in_text = {text: part in text for text in {value for value in logged if isinstance(value, str)}}

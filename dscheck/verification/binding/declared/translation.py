@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import count
 from operator import attrgetter
-from typing import Any, TypeVar
+from typing import Any
 
 from dscheck.base.wording import hint
 from dscheck.host.interpreter import gc_paused
@@ -36,7 +36,6 @@ from dscheck.verification.binding.declared.filled_fields import FilledFields, as
 
 _TIME_PAIR = re.compile(r"\b(?:ts|time|timestamp)=\{(\w+)\}", re.IGNORECASE)  # `ts={clock}` in a template
 _MEANINGS_OF_HOLDS = {True: Meaning.ACQUIRE, False: Meaning.RELEASE}
-_Value = TypeVar("_Value")
 
 
 class Translator:
@@ -207,7 +206,7 @@ def _with_guesses(edges: FileOrigins, nodes: Sequence[str], matches: Sequence[Ma
     return replace(edges, guessed_nodes=guessed, processes=frozenset(processes))
 
 
-def _at(values: Sequence[_Value], positions: Iterable[int]) -> list[_Value]:
+def _at[Value](values: Sequence[Value], positions: Iterable[int]) -> list[Value]:
     return list(map(values.__getitem__, positions))
 
 

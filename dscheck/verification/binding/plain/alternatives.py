@@ -1,14 +1,14 @@
 """Builds the alternatives of a binding, whose other readings are the same files under further options."""
 
 from collections.abc import Iterator
-from typing import Any, TypeAlias
+from typing import Any
 
 from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.guesses import Alternative
 from dscheck.verification.binding.plain.suggestions import Suggestion
 
-Alternatives: TypeAlias = Iterator[Alternative[Suggestion]]
+type Alternatives = Iterator[Alternative[Suggestion]]
 IF_ONE_NODE = "If the log is that of one node, pass --field 'node=\"a\"'."
 
 

@@ -7,7 +7,7 @@ events of its node on either side.
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from itertools import islice
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias, cast
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 from dscheck.base.record import record
 from dscheck.results.spacetime import Diagram
@@ -24,7 +24,7 @@ MAX_EVENTS = 30
 MAX_OVERVIEW_EVENTS = 200  # keeps the diagram of a long accepted trace small
 _AROUND = 2  # events of the same node to show before and after each core event
 
-Events: TypeAlias = Mapping[int, Event]  # by position, in ascending order; each is built from the columns only once
+type Events = Mapping[int, Event]  # by position, in ascending order; each is built from the columns only once
 
 
 @record

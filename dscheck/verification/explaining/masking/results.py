@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import fields, is_dataclass, replace
 from enum import Enum
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from dscheck.results.spacetime import Diagram
 from dscheck.traces.errors import PipeNotKept, TraceError
@@ -21,7 +21,6 @@ from dscheck.traces.wording.secrets import MASK, may_have_secret, secrets_in
 if TYPE_CHECKING:
     from dscheck.verification.explaining.masking.texts import Masker
 
-_Result = TypeVar("_Result")
 # The fields that hold paths, the user's own statements, the states of a spec, or a report that is masked already.
 _NOT_FROM_LOGS = frozenset(
     (
@@ -33,7 +32,9 @@ _QUOTATIONS = frozenset({"quote", "source", "excerpt", "output", "exception", "l
 _MAX_LINE_LENGTH = 100_000  # characters of a cited line that are searched
 
 
-def masked(result: _Result, options: VerifyOptions, files: Sequence[str] = (), specs: Iterable[str] = ()) -> _Result:
+def masked[Result](
+    result: Result, options: VerifyOptions, files: Sequence[str] = (), specs: Iterable[str] = ()
+) -> Result:
     """Return a result, or any part of one, without the secrets in its texts.
 
     Args:
@@ -52,7 +53,7 @@ def masked(result: _Result, options: VerifyOptions, files: Sequence[str] = (), s
     from dscheck.verification.explaining.masking.texts import Masker
 
     statements = Statements(options, specs, files, contents.nodes, contents.checks)
-    rewritten: _Result = _rewritten(result, Masker(texts, statements), is_quotation=False)
+    rewritten: Result = _rewritten(result, Masker(texts, statements), is_quotation=False)
     return rewritten
 
 

@@ -268,7 +268,7 @@ def compared(text, steps, only=None, *, thorough=False):
             candidates = translations(lowering, system, plan.overrides, dict.fromkeys(plan.every, 1))
             usual = (candidate for candidate in candidates if not candidate[0].is_speculative)
             encodings = list(candidates if thorough else islice(usual, 1))
-        except (Untranslatable, SpecError):
+        except Untranslatable, SpecError:
             continue
         if max(system.processes.values(), default=0) <= 3:
             for _, obligations in encodings:

@@ -110,7 +110,7 @@ def test_generated_protocols_expose_fairness_that_ignores_permutations(monkeypat
     for seed in range(20):
         try:
             compare([seed])
-        except (AssertionError, NotConfirmed):
+        except AssertionError, NotConfirmed:
             wrong += 1
     assert wrong >= 5
 

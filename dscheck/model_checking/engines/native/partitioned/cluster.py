@@ -30,7 +30,7 @@ from dscheck.model_checking.engines.native.partitioned.partition import (
     PartitionStatus,
     Placement,
 )
-from dscheck.model_checking.engines.native.partitioned.worker_pool import Result, WorkerLost
+from dscheck.model_checking.engines.native.partitioned.worker_pool import WorkerLost
 from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.recipes import runtime_recipe
 from dscheck.version import version
@@ -185,11 +185,11 @@ class RayPool:
                 "mount it under the same path on all machines, or omit --checkpoint",
             )
 
-    def each(self, method: Callable[..., Result], *arguments: Any) -> list[Result]:
+    def each[Result](self, method: Callable[..., Result], *arguments: Any) -> list[Result]:
         """See `WorkerPool`."""
         return self._results([actor.call.remote(method.__name__, *arguments) for actor in self.actors])
 
-    def one(self, number: int, method: Callable[..., Result], *arguments: Any) -> Result:
+    def one[Result](self, number: int, method: Callable[..., Result], *arguments: Any) -> Result:
         """See `WorkerPool`."""
         result: Result = self._results([self.actors[number].call.remote(method.__name__, *arguments)])[0]
         return result

@@ -2,7 +2,7 @@
 
 import threading
 from collections.abc import Callable
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from dscheck.model_checking.engines.native.library import Runtime
 from dscheck.model_checking.engines.native.partitioned.partition import (
@@ -11,8 +11,6 @@ from dscheck.model_checking.engines.native.partitioned.partition import (
     PartitionStatus,
     Placement,
 )
-
-Result = TypeVar("Result")
 
 
 class WorkerLost(Exception):
@@ -31,10 +29,10 @@ class WorkerPool(Protocol):
     def open(self, settings: PartitionSettings, partitions: int | None) -> None:
         """Create `partitions` empty partitions, or the pool's default number if it is None."""
 
-    def each(self, method: Callable[..., Result], *arguments: Any) -> list[Result]:
+    def each[Result](self, method: Callable[..., Result], *arguments: Any) -> list[Result]:
         """Call a method on every partition."""
 
-    def one(self, number: int, method: Callable[..., Result], *arguments: Any) -> Result:
+    def one[Result](self, number: int, method: Callable[..., Result], *arguments: Any) -> Result:
         """Call a method on one partition."""
 
     def exchange(self, at_depth_limit: bool) -> list[PartitionStatus]:
@@ -68,11 +66,11 @@ class LocalPool:
             placement = Placement(number, count, self._threads, self._memory // count)
             self._partitions.append(Partition(self._runtime, settings, placement))
 
-    def each(self, method: Callable[..., Result], *arguments: Any) -> list[Result]:
+    def each[Result](self, method: Callable[..., Result], *arguments: Any) -> list[Result]:
         """See `WorkerPool`."""
         return [self.one(number, method, *arguments) for number in range(len(self._partitions))]
 
-    def one(self, number: int, method: Callable[..., Result], *arguments: Any) -> Result:
+    def one[Result](self, number: int, method: Callable[..., Result], *arguments: Any) -> Result:
         """See `WorkerPool`."""
         return method(self._partitions[number], *arguments)
 

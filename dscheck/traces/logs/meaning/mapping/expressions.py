@@ -277,7 +277,7 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
         return _applied(functions[function[1]], _path(function[2], place, line))
     try:
         value = DECODER.decode(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return _path(text, place, line)
     return lambda _, __: value
 

@@ -66,7 +66,7 @@ def looks_like(head: str, _: str) -> str | None:
         return None
     try:
         first = json.JSONDecoder().raw_decode(head, head.index("{"))[0]
-    except (ValueError, RecursionError):  # A batch may be longer than the head.
+    except ValueError, RecursionError:  # A batch may be longer than the head.
         may_be_cut = bool(PRETTY_PRINTED.match(head)) or "\n" not in head
         is_export = may_be_cut and name != "Fluent Bit"  # Fluent Bit writes no batches.
     else:

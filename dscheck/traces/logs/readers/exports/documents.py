@@ -71,7 +71,7 @@ def _objects_in(line: str) -> Iterator[tuple[str, dict[str, Any] | None]]:
     while line.startswith("{", start):
         try:
             document, end = RECORD_DECODER.raw_decode(line, start)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             break
         yield line[start:end], document
         start = end

@@ -286,7 +286,7 @@ def _fingerprint(value: Any) -> Hashable:
     """Return a key that only equal JSON values share."""
     try:
         return _encoder()(value)
-    except (ValueError, TypeError):  # such as a lone surrogate
+    except ValueError, TypeError:  # such as a lone surrogate
         return repr(value)
 
 

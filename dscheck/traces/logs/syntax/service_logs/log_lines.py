@@ -615,7 +615,7 @@ def _python_dict(text: str) -> LogRecord | None:
         dicts = (node for node in ast.walk(tree) if isinstance(node, ast.Dict))
         has_repeated_key = any(len(ast.literal_eval(node)) < len(node.keys) for node in dicts)
         is_lossy = has_repeated_key or (_MAY_BE_ROUNDED.search(text) and repr(value) != text)
-    except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
+    except ValueError, TypeError, SyntaxError, MemoryError, RecursionError:
         return None
     if is_lossy:
         return None

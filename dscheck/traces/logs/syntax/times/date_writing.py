@@ -33,7 +33,7 @@ def date_of_unix_time(value: Any, unit: Literal["milliseconds", "microseconds"],
     try:
         seconds, fraction = divmod(int(value), 10**digits)
         return f"{_date_of_second(seconds)}.{fraction:0{digits}}+00:00"
-    except (ValueError, TypeError, OverflowError):
+    except ValueError, TypeError, OverflowError:
         message = f"the timestamp is {shortened(str(value))}"
         raise TraceError(place, message, f"expected an integer number of {unit} since 1970") from None
 

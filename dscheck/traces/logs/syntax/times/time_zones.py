@@ -63,6 +63,6 @@ def zone_named(name: str) -> tzinfo | None:
             from zoneinfo import ZoneInfo
 
             return ZoneInfo(name)
-    except (ValueError, KeyError, OSError):
+    except ValueError, KeyError, OSError:
         return None
     return None

@@ -263,7 +263,7 @@ def parse_time(text: str, given: TimeDefaults = NO_DEFAULTS) -> Timestamp | None
         text = in_known_layout(text, given.layout)
     try:
         return parse_unix_time(text) or parse_date(text, given.zone, given.year)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 
