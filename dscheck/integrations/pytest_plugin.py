@@ -1,7 +1,4 @@
-"""The entry point of the pytest plugin.
-
-pytest loads this module in every environment that has dscheck, so it must not break a pytest that is too old for it.
-"""
+"""The entry point of the pytest plugin, which pytest loads in every environment that has dscheck."""
 
 import sys
 from importlib.machinery import ModuleSpec, PathFinder
