@@ -12,10 +12,14 @@ from dscheck.run_results.runs import ProblemKind, RunOutcome
 from tests.support.fixtures.run_files import eventually
 from tests.support.fixtures.traced_nodes import contents_of, disk_of, require_tracing, run_traced, start_traced
 
-RWF_HIPRI, RWF_DSYNC = 1, 2  # `os` lacks them if Python was built for an old glibc, as by conda-forge.
 OLD, NEW = {"f": b"old"}, {"f": b"new"}
 MAP = "import mmap; m = mmap.mmap(os.open('f', os.O_RDWR), 3); m[:] = b'new'"
 LIBC = "import ctypes; libc = ctypes.CDLL(None)"
+# `os.pwritev` takes no flags if Python was built for an old glibc, as by conda-forge.
+RWF_HIPRI, RWF_DSYNC = 1, 2
+PWRITEV2 = (
+    f"{LIBC}; part = (ctypes.c_char_p * 2)(b'new', 3); assert libc.pwritev2({{}}, part, 1, ctypes.c_long(0), {{}}) == 3"
+).format
 REPLACE = "put('t', b'new', True); os.rename('t', 'f')"
 UNDONE = OLD | {"t": b"new"}
 LOCK = "g = os.open('../g', os.O_CREAT | os.O_RDWR | os.O_DSYNC); os.write(g, b'1')"
@@ -47,7 +51,7 @@ CASES = {
             f"{MAP}; {LIBC}; import fcntl; f = os.open('f', os.O_RDWR)\n"
             "assert libc.ftruncate(os.open('f', os.O_RDONLY), 1) == -1\n"
             "assert libc.msync(ctypes.byref(ctypes.c_char.from_buffer(m)), 3, 1) == 0  # MS_ASYNC\n"
-            f"os.pwritev(f, [b'new'], 0, {RWF_HIPRI}); fcntl.fcntl(f, fcntl.F_SETFL, os.O_NONBLOCK)"
+            f"{PWRITEV2('f', RWF_HIPRI)}; fcntl.fcntl(f, fcntl.F_SETFL, os.O_NONBLOCK)"
         ),
         OLD,
     ),
@@ -73,8 +77,8 @@ MORE_CASES = {
         f"for n in range(70): put(f'../{{n}}.log', b'', flags=os.O_DSYNC)\n{LOCK}; {REPLACE}; os.write(g, b'2')",
         NEW,
     ),
-    "RWF_DSYNC commits names": (f"{REPLACE}; os.pwritev(os.open('../g', 0o101), [b'1'], 0, {RWF_DSYNC})", NEW),
-    "RWF_DSYNC": (f"os.pwritev(os.open('f', os.O_WRONLY), [b'new'], 0, {RWF_DSYNC})", NEW),
+    "RWF_DSYNC commits names": (f"{REPLACE}; {PWRITEV2("os.open('../g', 0o101)", RWF_DSYNC)}", NEW),
+    "RWF_DSYNC": (PWRITEV2("os.open('f', os.O_WRONLY)", RWF_DSYNC), NEW),
     "O_DIRECT by fcntl": (
         (
             "import contextlib, fcntl; f = os.open('f', os.O_WRONLY); os.write(f, b'new')\n"
