@@ -25,12 +25,16 @@ from dscheck.runtime.recipes import runtime_recipe
 
 LIBRARIES = (
     "click",
+    "filelock",
     "lark",
+    "msgspec",
     "networkx",
     "numpy",
+    "psutil",
     "pycryptosat",
     "python-sat",
     "rich",
+    "webencodings",
     "z3-solver",
     "ziglang",
     "pytest",

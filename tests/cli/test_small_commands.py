@@ -1,8 +1,11 @@
 """The `new`, `show`, `explain`, `format` and `doctor` commands."""
 
 import io
+import re
 import subprocess
 import sys
+import tomllib
+from pathlib import Path
 
 import pytest
 
@@ -200,6 +203,13 @@ class TestShow:
 
         monkeypatch.setattr("dscheck.cli.show.show_ir", fails)
         assert dscheck("show", "x.dsc")[0] == 2
+
+
+def test_doctor_names_every_dependency(dscheck):
+    project = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text("utf-8"))["project"]
+    required = {re.split(r"[<>=;]", dependency)[0] for dependency in project["dependencies"]}
+    _, out, _ = dscheck("doctor")
+    assert required <= {line.split()[0] for line in out.splitlines()}
 
 
 def test_doctor_imports_no_library(dscheck):
