@@ -14,9 +14,10 @@ other violation, such as write skew, gets no sentence.
 
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
-from dscheck.fault_injection.config.workload import CAS, DEQUEUE
+from dscheck.fault_injection.config.workload import ADD, APPEND, CAS, DEQUEUE
 from dscheck.run_results.runs import InjectedFault
 from dscheck.traces.checks import isolation
 from dscheck.traces.events.durations import NANOSECONDS
@@ -107,7 +108,7 @@ class _History:
 
     def __init__(self, trace: Trace) -> None:
         self._events = trace.events
-        self._operations = list(history_of(trace.events))
+        self._operations = list(map(_as_of_set, history_of(trace.events)))
         self._versions = Versions(self._operations)
         self._by_line = {location(operation).line: operation for operation in self._operations}
 
@@ -184,6 +185,11 @@ class _History:
 
     def _time(self, position: int | None) -> int:
         return int(self._events[position or 0].time or 0)
+
+
+def _as_of_set(operation: Operation) -> Operation:
+    """Turn the `append` of a log into an `add`, which `Versions` knows. In other histories it may extend a string."""
+    return replace(operation, function=ADD) if operation.function == APPEND else operation
 
 
 def _name_of_node(operation: Operation) -> str:
