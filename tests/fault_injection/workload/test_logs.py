@@ -10,6 +10,7 @@ import pytest
 import dscheck
 from dscheck.fault_injection.config.workload import WorkloadSettings
 from dscheck.fault_injection.workload import driver
+from dscheck.fault_injection.workload.anomalies import LOST, anomaly_of
 from dscheck.fault_injection.workload.classes import ClassConnection
 from dscheck.fault_injection.workload.entries import LogReplies, numbers_in
 from dscheck.fault_injection.workload.kinds import logs
@@ -24,6 +25,7 @@ from dscheck.fault_injection.workload.messages import (
     save,
 )
 from dscheck.fault_injection.workload.replies import FIRST_VALUE, reply_of_command, timed_out
+from dscheck.traces.logs.readers import read_traces
 from tests.support.fixtures.tiered_cases import only_first
 from tests.support.fixtures.workloads import MemoryStore
 
@@ -160,6 +162,11 @@ ENDS = {
     "old read, and then none": (lambda node, log, n: log if node != "2" else DOWN if n > 1 else log[:5], "unread"),
     "no node answers": (everywhere(lambda _: DOWN), "UNREADABLE"),
     "only the latest entries": (everywhere(lambda log: log[-7:]), "REFUSED"),
+    "compacted everywhere": (everywhere(lambda log: log[len(log) // 20 * 20 - 5 :]), "REFUSED"),
+    "compacted at one node": (at("2", lambda log: log[len(log) // 20 * 20 - 5 :]), "REFUSED"),
+    "just compacted entirely": (everywhere(lambda log: log[len(log) // 14 * 14 :]), "REFUSED"),
+    "beginning lost at one node": (at("2", lambda log: log[15:]), "replicated-log workload"),
+    "duplicate among the latest entries": (everywhere(lambda log: [*log[-7:], log[-1]]), "workload"),
     "only the first page": (everywhere(lambda log: log[:20]), "REFUSED"),
 }
 
@@ -183,6 +190,17 @@ def test_verdict_on_the_final_logs(outcome_of, name):
 def test_any_layout_may_lack_only_an_unacknowledged_end(outcome_of, layout, end, expected):
     replicas = Replicas(layout=LAYOUTS[layout], end=end, reply=times_out_from(4 + STEPS - 1))
     assert outcome_of(replicas) == expected
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("name", "expected"), [("last entry lost everywhere", LOST), ("duplicate everywhere", None)])
+def test_only_a_missing_entry_is_called_a_lost_write(outcome_of, tmp_path, name, expected):
+    outcome_of(Replicas(end=ENDS[name][0]))
+    history = tmp_path / "history.jsonl"
+    (report,) = dscheck.verify(history, workload="set").traces
+    (trace,) = read_traces([str(history)])
+    anomaly = anomaly_of(trace, report.findings)
+    assert (anomaly and anomaly.name) == expected
 
 
 def test_silence_is_no_empty_log_if_that_prints_something(outcome_of):

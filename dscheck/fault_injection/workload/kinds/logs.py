@@ -12,6 +12,7 @@ values at the end of its log, but not in the middle.
 
 import re
 import time
+from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import zip_longest
@@ -180,30 +181,50 @@ class ReplicatedLog(GrowingSet):
 
     def _require_whole_logs(self, reads: FinalReads) -> None:
         """Raise `Refusal` if the values are missing only because `read` prints the first or the latest entries."""
-        (client, log), *others = self._logs.items()
-        missing = self._acknowledged.difference(log)
-        if not log or not missing or any(len(other) != len(log) for _, other in others):
+        if any(self._defects(log)[1] for log in self._logs.values()):  # No omission explains a duplicate.
             return
-        if next(iter(self._of_trial)) in missing:
-            part = "latest" if self._does_window_move(reads, client) else ""
-        else:
-            part = "first" if len(log) in _PAGE_SIZES and max(map(int, self._acknowledged)) in missing else ""
-        if part:
-            problem = f"`{READ}` prints only the {part} {len(log):,} entries, at every node"
-            raise Refusal(problem, "Let it print all. If it is meant to, that is the bug.", [])
+        remedy = "Let it print all, as by turning off compaction. If it is meant to, that is the bug."
+        oldest = next(iter(self._of_trial))
+        reader = next((client for client, log in self._logs.items() if oldest not in log), None)
+        if reader and self._drops_old_entries(reads, reader):
+            raise Refusal(f"`{READ}` omits the oldest entries of node {reader.node}, even without a fault", remedy, [])
+        log, *others = self._logs.values()
+        is_page = len(log) in _PAGE_SIZES and all(len(other) == len(log) for other in others)
+        if is_page and oldest in log and max(map(int, self._acknowledged)) not in log:
+            raise Refusal(f"`{READ}` prints only the first {len(log):,} entries, at every node", remedy, [])
 
-    def _does_window_move(self, reads: FinalReads, reader: Client) -> bool:
-        """Append one more value, and return whether it pushes the oldest entry out of a read."""
-        for node in self._settings.writing_nodes:
-            with suppress(Unanswered):
-                reads.client_at(node).perform_unrecorded(Request(APPEND, self.key, next(self._values)))
-                break
-        before = self._logs[reader]
+    def _drops_old_entries(self, reads: FinalReads, reader: Client) -> bool:
+        """Append further values, and return whether they push the oldest entry out of a read.
+
+        A log that lacks its beginning may have lost that in a fault, or have compacted it. Only compaction recurs now
+        that the faults are over, and it should do so within as many appends as have caused it before.
+        """
+        writers = deque(map(reads.client_at, self._settings.writing_nodes))
+        remaining = len(self._attempted)
+        last_value = None
+        earlier = self._logs[reader]
         deadline = time.monotonic() + reads.patience
-        while True:
+        while time.monotonic() < deadline:
+            if remaining:
+                remaining -= 1
+                last_value = self._try_append(writers) or last_value
+            else:
+                time.sleep(_POLL_SECONDS)
             with suppress(Unanswered):
-                if (after := self._log_of(reader)) != before:
-                    return len(after) == len(before) and before[0] not in after
-            if time.monotonic() >= deadline:
-                return False
-            time.sleep(_POLL_SECONDS)
+                later = self._log_of(reader)
+                if earlier and earlier[0] not in later:
+                    return True
+                if not remaining and last_value in later:
+                    return False
+                earlier = later
+        return False
+
+    def _try_append(self, writers: deque[Client]) -> int | None:
+        """Append a value at the first writer, and return it. If that fails, the next call tries another writer."""
+        value = next(self._values)
+        try:
+            writers[0].perform_unrecorded(Request(APPEND, self.key, value))
+        except Unanswered:
+            writers.rotate()
+            return None
+        return value
