@@ -1,6 +1,7 @@
 """What a run file leaves open in `[faults]` is fitted to the program, and what it sets stays. Time is simulated."""
 
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -178,6 +179,25 @@ def test_acknowledgements_also_trigger_faults_of_the_backups(tmp_path, monkeypat
     faults = AFTER_ACKNOWLEDGEMENT | {"kinds": ["pause"], "count": 80}
     victims = victims_of(tmp_path, monkeypatch, 1, PRIMARY, faults)
     assert 0.3 < victims.count("1") / len(victims) < 0.6
+
+
+@pytest.mark.parametrize(("seed", "is_paired"), [(1, False), (2, True), (5, True), (8, True)])
+def test_medium_run_of_a_workload_restarts_a_node_as_its_partition_ends(tmp_path, monkeypatch, seed, is_paired):
+    monkeypatch.setattr("dscheck.fault_injection.network.support.network_obstacle", lambda **_: None)
+    plan = plan_of(fitted(tmp_path, None, **LOG_ON_MACHINE), seed)
+    pairs = [(first.kind.name, second.kind.name) for first, second in pairwise(plan) if second.prolongs_outage]
+    assert pairs == [("partition", "restart")] * is_paired
+
+
+def test_prolonged_outage_leaves_its_victim_no_time(tmp_path, monkeypatch):
+    def prolonged(_settings, plan, _seed):
+        return [plan[0], replace(plan[1], prolongs_outage=True, verifies_before=False)]
+
+    monkeypatch.setattr("dscheck.fault_injection.worker.phases.fitted_plan", prolonged)
+    config = config_of(tmp_path, nodes=PRIMARY, faults={"script": ["pause of 1 for 2s", "restart of 2"], "gap": "9s"})
+    _, (pause, restart) = Simulation(config, tmp_path, monkeypatch).perform()
+    assert restart.victim == "1"
+    assert restart.start == pytest.approx(pause.end, abs=0.01)
 
 
 @pytest.mark.parametrize("is_saved", [True, False])

@@ -21,8 +21,8 @@ from pathlib import Path
 from random import Random
 
 from dscheck.fault_injection.config import FaultSettings, RunConfig, Turn
-from dscheck.fault_injection.config.workload import LOG
-from dscheck.fault_injection.faults.kinds import KILL, PARTITION, PAUSE, RESTART_ALL, listed_kinds
+from dscheck.fault_injection.config.workload import ACKNOWLEDGED, LOG
+from dscheck.fault_injection.faults.kinds import KILL, PARTITION, PAUSE, RESTART, RESTART_ALL, listed_kinds
 from dscheck.fault_injection.faults.schedule import PlannedFault
 from dscheck.fault_injection.output.leaders import Leaders
 from dscheck.fault_injection.output.own_lines import OWN_EVENTS
@@ -186,9 +186,15 @@ def _with_patient_updates(config: RunConfig) -> RunConfig:
 
 
 def fitted_plan(settings: FaultSettings, plan: list[PlannedFault], seed: int) -> list[PlannedFault]:
-    """Aim an added `kill` at the leader, and let the few faults of the long runs rotate through kinds and victims."""
+    """Adapt a drawn plan to its turn, and aim an added `kill` at the leader.
+
+    The few faults of the long runs rotate through kinds and victims.
+    """
     if KILL.name in settings.added_kinds:
         plan = [replace(fault, rank=0) if fault.seconds is None else fault for fault in plan]
+    has_acknowledgements = any(pattern.text == ACKNOWLEDGED for pattern in settings.after)
+    if settings.turn is Turn.MEDIUM and has_acknowledgements and settings.max_down == 1:
+        return _with_restart_after_partition(plan)
     if settings.turn is not Turn.LONG:
         return plan
     # The first long run may be the only one. Its victim is the leader, and a live one can do more harm than a dead one.
@@ -206,6 +212,21 @@ def fitted_plan(settings: FaultSettings, plan: list[PlannedFault], seed: int) ->
         seconds = random.uniform(_MIN_LONG_SECONDS, _LONG_SECONDS)
         fitted.append(replace(fault, kind=kinds[position % len(kinds)], seconds=seconds, victims=order, rank=rank))
     return fitted
+
+
+def _with_restart_after_partition(plan: list[PlannedFault]) -> list[PlannedFault]:
+    """Move a restart to the end of a partition, and let it hit the same node.
+
+    A primary that is cut off may acknowledge updates that it alone has. If it is not replaced, it passes them on when
+    the partition heals, so only a crash before that loses them. Still only one node is affected at a time.
+    """
+    partition = next((fault for fault in plan if fault.kind is PARTITION), None)
+    restart = next((fault for fault in plan if fault.kind is RESTART), None)
+    if partition is None or restart is None:
+        return plan
+    others = [fault for fault in plan if fault is not restart]
+    others.insert(others.index(partition) + 1, replace(restart, prolongs_outage=True, verifies_before=False))
+    return others
 
 
 class SavedState:

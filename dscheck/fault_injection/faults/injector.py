@@ -186,7 +186,8 @@ class Injector:
         self.recover()
         is_saved = self._saved_state.finish()
         self._saved_state = None
-        is_spare = not fault.seeks_takeover and any(one.hit.kind is fault.kind for one in self._injections)
+        is_aimed = fault.seeks_takeover or fault.prolongs_outage
+        is_spare = not is_aimed and any(one.hit.kind is fault.kind for one in self._injections)
         return replace(fault, kind=RESTART_ALL, seconds=0, rank=None) if is_saved and is_spare else fault
 
     def inject(self, fault: PlannedFault, verified_before: bool | None = None) -> None:
@@ -197,6 +198,8 @@ class Injector:
         longest_wait = self._settings.longest + self._config.patience
         if fault.kind.hits_all or fault.awaits_recovery or not self._wait(self._has_room, longest_wait):
             self.recover()
+        if fault.prolongs_outage and self._hit_previous_victim(fault, verified_before):
+            return
         if self._has_fixed_victim(fault):
             self._wait(lambda: not self._will_be_free(self._aimed(fault).victims[0]), longest_wait)
         if self._saved_state:
@@ -229,6 +232,13 @@ class Injector:
             output = last_lines(self._cluster.log, node, config.commands)
             failure = Failure(problem, Symptom.LATE_RESTART, node)
             raise RunEnded(RunOutcome.FAILED, failure, remedy, output, ProblemKind.LATE)
+
+    def _hit_previous_victim(self, fault: PlannedFault, verified_before: bool | None) -> bool:
+        """Begin a fault of the node whose fault has just ended. Return False if that node is not free."""
+        victims = self._free(self._injections[-1].hit.victims) if self._injections else []
+        if victims:
+            self._begin(fault, tuple(victims), None, verified_before)
+        return bool(victims)
 
     def _hit_owner(self, fault: PlannedFault, verified_before: bool | None) -> bool:
         """Begin a fault of the node that leads or holds a lock. Return False if there is none in time."""

@@ -86,6 +86,8 @@ class PlannedFault:
         overlap: if not None, this is its moment, in place of `delay` and `trigger`.
         awaits_recovery: it begins only when all nodes have recovered from the earlier faults.
         seeks_takeover: it hits the leader or the holder of a lock, and lasts until another node has taken over.
+        prolongs_outage: it hits the victim of the previous fault as soon as that fault ends, whatever its `delay`,
+            `trigger` and `victims`.
     """
 
     kind: Kind
@@ -99,6 +101,7 @@ class PlannedFault:
     overlap: Overlap | None = None
     awaits_recovery: bool = False
     seeks_takeover: bool = False
+    prolongs_outage: bool = False
 
 
 def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) -> list[PlannedFault]:
@@ -137,10 +140,10 @@ def lets_program_settle(settings: FaultSettings, plan: list[PlannedFault], seed:
 
 def may_seek_takeover(settings: FaultSettings, fault: PlannedFault, seed: int) -> bool:
     """Return whether a fault may be the one of its run that seeks a takeover."""
-    is_free = fault.overlap is None and not fault.awaits_recovery  # The others are parts of a pair.
+    is_paired = fault.overlap is not None or fault.awaits_recovery or fault.prolongs_outage
     hits_one = _prefers_restart(settings) or not fault.kind.hits_all
     is_due = seed % 2 == 1 if settings.turn is None else settings.turn is not Turn.LONG
-    return is_due and not settings.script and fault.seconds is not None and is_free and hits_one
+    return is_due and not settings.script and fault.seconds is not None and not is_paired and hits_one
 
 
 def seeking_takeover(settings: FaultSettings, plan: list[PlannedFault]) -> list[PlannedFault]:
