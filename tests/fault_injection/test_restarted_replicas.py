@@ -31,6 +31,7 @@ STORIES = {
     "catches up": ("a1 b1 kill a2 a3 start b2 b3", "accepted"),
     "replays": ("a1 b1 kill a2 a3 start b1 b2 b3", "accepted"),
     "hole": ("a1 b1 kill a2 a3 start a4 b4", "unknown"),
+    "hole across two restarts": ("a1 b1 kill start kill a2 a3 start a4 b4", "unknown"),
     "hole at the start": ("kill a1 a2 start a3 b3", "unknown"),
     "hole filled in a later life": ("a1 b1 kill a2 a3 start a4 b4 kill start b1 b2 b3 b4", "accepted"),
     "hole of a dead replica": ("a1 b1 kill a2 a3 start a4 b4 kill", "accepted"),

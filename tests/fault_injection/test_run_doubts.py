@@ -77,6 +77,12 @@ def hit(kind, role="", **fields):
 ELECTIONS = {
     "only followers are hit": ([hit("pause")], None, ["no-takeover"]),
     "briefly": ([hit("pause")], "250ms", []),
+    "brief faults, and a kill of the leader": (
+        [replace(hit("kill", "leader"), seconds=None)],
+        "250ms",
+        ["no-takeover"],
+    ),
+    "only a lock changes hands": ([hit("pause", "holder", successor="2")], None, ["no-takeover"]),
     "the leader's partition meets no packet": (
         [hit("partition", "leader", effect=0), hit("pause")],
         None,
@@ -95,10 +101,18 @@ ELECTIONS = {
 
 @pytest.mark.parametrize(("faults", "length", "doubts"), ELECTIONS.values(), ids=ELECTIONS)
 def test_election_needs_a_takeover(tmp_path, faults, length, doubts):
-    config = config_of(tmp_path, VIEWS, nodes=dict.fromkeys("123", IDLE), faults={"length": length})
+    faults_table = {"kinds": ["restart", "pause", "kill"], "length": length}
+    config = config_of(tmp_path, VIEWS, nodes=dict.fromkeys("123", IDLE), faults=faults_table)
     config = replace(config, faults=replace(config.faults, added_kinds=("partition",)))
     run = RunResult(1, 1, ACCEPTED, tuple(faults), is_election=True)
     assert [doubt.name for doubt in coverage_of(config, [run]).doubts] == doubts
+
+
+def test_brief_length_does_not_excuse_a_scripted_outage(tmp_path):
+    faults = {"script": ["pause of 1 for 5s"], "length": "100ms"}
+    config = config_of(tmp_path, VIEWS, nodes=dict.fromkeys("123", IDLE), faults=faults)
+    run = RunResult(1, 1, ACCEPTED, (hit("pause", "leader"),), is_election=True)
+    assert [doubt.name for doubt in coverage_of(config, [run]).doubts] == ["no-takeover"]
 
 
 def test_leader_may_ride_out_a_series_without_outages(tmp_path):
