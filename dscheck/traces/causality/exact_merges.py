@@ -12,7 +12,8 @@ A wrong change is a violation, unless something that was not logged explains it:
   change is a merge with logged vectors. Either raises a doubt. But a receive that has merged a later vector of its own
   sender looks like the example. It is excused only by `--ticks some`, or if a send or a local event shows such a merge.
 - A send, if the receive has no id and the own entries of its sender have a gap. If it has heard of an event that has
-  no line, it is not compared. Otherwise, or if that line is of an unknown kind, it raises a doubt.
+  no line, it is not compared. Otherwise, or if that line is of an unknown kind, it raises a doubt. So it does if every
+  receive is the sum of the previous vector and that of a send, since sums count events that never happened.
 
 The rule says nothing across a restart, or where the own entry stands still. Nor does it apply to the messages of a node
 that logs a send before its tick, since these carry more than its lines show. A receive with which a node begins to
@@ -135,7 +136,7 @@ class _Merges:
     def _compared_receives(self, chosen: Marks) -> tuple[Marks, Marks, Marks]:
         """Return the receives that no send explains, those of them whose send may be missing, and the uncompared."""
         table = self._table
-        has_send, explained, is_open = np.zeros((3, len(chosen)), bool)
+        has_send, explained, is_open, is_sum = np.zeros((4, len(chosen)), bool)
         for sender, sends, receives in self._by_sender(chosen):
             own = table.events_of(sender)
             has_send[receives.events] = True
@@ -153,10 +154,13 @@ class _Merges:
             first = own[np.searchsorted(table.counts[own], table.counts[last])]  # Several lines may have one count.
             for later in (first, last):
                 self._seems_shared[receives.events[self._is_merge(receives.events, later)]] = True
+            is_sum[receives.events[self._is_sum(receives.events, sender)]] = True
         unread = unread_sends(table, self._messages, chosen)
-        is_open |= unread.without_line
+        if not is_sum[chosen & has_send].all():
+            is_open |= unread.without_line
         unexplained = chosen & has_send & ~explained
-        return unexplained & ~is_open, unread.of_unknown_kind | unread.from_gaps, unexplained & is_open
+        may_be_unread = unread.of_unknown_kind | unread.from_gaps | unread.without_line
+        return unexplained & ~is_open, may_be_unread, unexplained & is_open
 
     def _by_sender(self, chosen: Marks) -> Iterator[tuple[int, Members, Members]]:
         """Yield each node with its sends on the channels of some receives, and with those receives."""
@@ -183,6 +187,17 @@ class _Merges:
         equal = table.values[receives] == np.maximum(self._before[receives], table.values[sends])
         equal[np.arange(len(receives)), self._entry[receives]] = True
         return np.asarray(equal.all(axis=1))
+
+    def _is_sum(self, receives: Numbers, sender: int) -> Marks:
+        """Return, elementwise, whether a receive has added a send of one node to the entries of the other nodes."""
+        table = self._table
+        own = table.events_of(sender)
+        added = table.values[receives] - self._before[receives]
+        at = np.searchsorted(table.counts[own], added[:, table.own_entry[sender]])
+        sends = own[np.minimum(at, len(own) - 1)]
+        equal = added == table.values[sends]
+        equal[np.arange(len(receives)), self._entry[receives]] = True
+        return np.asarray(equal.all(axis=1) & table.is_send[sends])
 
     def _logs_before_tick(self, sender: int) -> bool:
         """Return whether the messages of a node may carry a tick that its sends do not show.
