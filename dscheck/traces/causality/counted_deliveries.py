@@ -9,11 +9,12 @@ Whether each receive follows its send is left to the causality check.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.causality.counted_messages import UNNAMED, Channels, channels_of
-from dscheck.traces.causality.messages import MULTICAST
+from dscheck.traces.causality.messages import MULTICAST, addressed_to_all
 from dscheck.traces.causality.peer_names import ANYONE, Peers, resolved_peers
 from dscheck.traces.causality.verified import Verified
 from dscheck.traces.doubt_names import DoubtName
@@ -23,6 +24,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.finding import Omission
 from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.logs.meaning.word_classes import says_multicast
 from dscheck.traces.wording.event_descriptions import placed
 
 _IF_EXACT = "If the log has every message, pass --exact."
@@ -36,7 +38,8 @@ def count_deliveries(trace: Trace, *, allows_duplicates: bool) -> Verified:
     channels = channels.only(channels.names != UNNAMED)
     sends = np.flatnonzero(kinds_of(trace.events, ("send",)) & (names != UNNAMED))
     unsent = channels.only(channels.sent == 0).receives.events
-    repeated = _repeated(channels)
+    addressed = _without_sends_to_others(trace, channels, peers)
+    repeated = _repeated(addressed)
     counts = {
         "sends": len(sends),
         "receipts": len(channels.receives.events),
@@ -47,12 +50,12 @@ def count_deliveries(trace: Trace, *, allows_duplicates: bool) -> Verified:
     }
     doubts = [] if trace.header.gaps else list(_at_other_nodes(trace, names, sends, unsent))
     if len(repeated) and not allows_duplicates:
-        doubts.append(_doubt_of_repetition(trace, channels, repeated))
+        doubts.append(_doubt_of_repetition(trace, addressed, repeated))
     notes = []
     if len(unsent):
         first = trace.events[int(unsent.min())].place
         notes.append(f"The log lacks the send of {counted(len(unsent), 'message')}, first at {first}. {_IF_EXACT}")
-    if (again := _sent_again(channels)) is not None:
+    if (again := _sent_again(addressed)) is not None:
         notes.append(f"An id may be sent again, as at {trace.events[again].place}. If not, pass --exact.")
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in notes]
     only_sends = channels.nth_sends(np.flatnonzero((channels.sent == 1) & (channels.received > 0)))
@@ -70,6 +73,16 @@ def _peers(trace: Trace, names: Numbers) -> Peers:
         use, _ = dense_codes([packed(trace.events).nodes()[1], names + 1])
         peers.first[is_receive & np.isin(use, use[lacks_sender])] = ANYONE
     return peers
+
+
+def _without_sends_to_others(trace: Trace, channels: Channels, peers: Peers) -> Channels:
+    """If a send names its receiver, those of the same id to an unknown peer have gone to nodes without a log."""
+    events = packed(trace.events)
+    sends = channels.sends
+    is_named = peers.first[sends.events] != ANYONE
+    is_broadcast = addressed_to_all(events) | events.map_rows(lambda row: says_multicast(row.action or ""), bool)
+    has_named = channels.count(sends.where(is_named)) > 0
+    return replace(channels, sends=sends.where(is_named | is_broadcast[sends.events] | ~has_named[sends.channels]))
 
 
 def _repeated(channels: Channels) -> Numbers:

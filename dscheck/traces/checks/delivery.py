@@ -177,8 +177,9 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
     window = unsent_deliveries(trace, () if may_lack_sends else matching.unsent)
     unsent = window.unexplained
     multicast = _second_consumer(trace, matching)
+    resends = () if is_exact(trace) else matching.repeated
     lost: Sequence[int] = matching.unreceived if lossless else ()
-    if lossless and once and not lost:
+    if lossless and once and not (lost or resends):
         lost = _surplus_sends(trace)
     certainly_lost = () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries)
     if cut_off := set(sent_before_receiver_begins(trace, certainly_lost)):
@@ -205,6 +206,8 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         return rejected(CHECK, fault, counts, kept | ({"by_timestamps": True} if fault is too_early else {}))
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if in_order else ())]
     omissions += window.omissions(trace, FindingKind.RECEIVED_BUT_NOT_SENT)
+    if lossless and once and resends:
+        omissions.append(_lost_or_resent(trace.events[resends[0][1]]))
     must_pair_copies = lossless and once and matching.candidates  # Several sends have one id.
     if must_pair_copies and not omissions and not messages.without_sender:
         omissions += _unexplained_copies(trace, matching, fifo=in_order, causal=causal)
@@ -237,6 +240,12 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
     data = kept | ({"by_timestamps": True} if window.early else {})
     finding = accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=Evidence(sends + deliveries))
     return with_omissions(replace(finding, data={}), *dict.fromkeys(omissions)) if omissions else finding
+
+
+def _lost_or_resent(send: Event) -> Omission:
+    reason = f"{placed(send)} again, which is a retransmission or a second message."
+    remedy = "If each send must arrive, pass --exact. If one copy suffices, add `duplicates` to --delivery."
+    return Omission(FindingKind.SENT_TWICE, reason, remedy, Cause.AMBIGUOUS, send.place)
 
 
 def _unless_clocks_differ(fault: Fault) -> Omission:
@@ -478,7 +487,9 @@ def _one_end(trace: Trace, kind: str, indices: Sequence[int], missing: str, role
 
 
 def _repeated(trace: Trace, matching: Matching) -> Fault | None:
-    for kind, pairs in ((FindingKind.SENT_TWICE, matching.repeated), (FindingKind.RECEIVED_TWICE, matching.again)):
+    """Find a message that is received twice, or that an exact log sends twice. Any other log may retransmit."""
+    sent_again = matching.repeated if is_exact(trace) else ()
+    for kind, pairs in ((FindingKind.SENT_TWICE, sent_again), (FindingKind.RECEIVED_TWICE, matching.again)):
         if pairs:
             first, again = (trace.events[index] for index in pairs[0])
             reason = f"{placed(again)}, as it did before ({first.place})"

@@ -23,6 +23,7 @@ _MAX_LISTED = 4
 _WORD = re.compile(r"[a-z]{3,}")
 _AFFIXES = re.compile(r"^re(?=...)|(?<=...)(?:ing|ed|[dest])+$")
 _PREPOSITIONS = frozenset({"for", "from", "the", "with"})
+_ID_OF_ONE_MESSAGE = "`msg` is an id of one message. The name of its type belongs in `message`."
 # The rejections that a slip in a declaration often causes, by check and kind.
 _HINTS: dict[tuple[str, str], str] = {
     (
@@ -30,10 +31,8 @@ _HINTS: dict[tuple[str, str], str] = {
         FindingKind.OVERLAP_SEEN,
     ): "If the earlier leader was restarted, declare `action=crash` and `action=recover`.",
     (causality.CHECK, FindingKind.GAP): "If the clock also ticks at other lines, declare those too.",
-    (
-        delivery.CHECK,
-        FindingKind.SENT_TWICE,
-    ): "`msg` is an id of one message. The name of its type belongs in `message`.",
+    (delivery.CHECK, FindingKind.SENT_TWICE): _ID_OF_ONE_MESSAGE,
+    (delivery.CHECK, FindingKind.RECEIVED_TWICE): _ID_OF_ONE_MESSAGE,
 }
 
 

@@ -25,7 +25,7 @@ class MessageReading(NamedTuple):
     """The rules and phrases for the messages of an input, and the columns of `peer` and `msg`.
 
     Attributes:
-        has_ids: their key says so, or some value is that of one send only, and of a receive.
+        has_ids: their key says so, or some received value is sent only once to each peer.
     """
 
     rules: list[Declaration]
@@ -150,9 +150,16 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
     if sent is by_noun:
         return MessageReading(translated("msg", messages.column, nouns), [], {})
     rules = [Declaration("send.msg", sent.source), Declaration("recv.msg", received.source)]
-    uses = Counter(str(sent.values.get(row)).removesuffix(".0") for row in sends)
-    has_ids = _is_meant_as_id(survey, received) or any(uses[name] == 1 for name in _ids_at(received, receives))
+    has_ids = _is_meant_as_id(survey, received) or bool(_sent_once(sent, sends, peers) & _ids_at(received, receives))
     return MessageReading(rules, origin("message", [received]), {"msg": [received]}, has_ids)
+
+
+def _sent_once(column: Column, sends: list[int], peers: list[Column]) -> set[str]:
+    """Return the values that no two sends to one peer have. A broadcast may be logged once for each receiver."""
+    names = [str(column.values.get(row)).removesuffix(".0") for row in sends]
+    receivers = [tuple(str(peer.values.get(row)) for peer in peers) for row in sends]
+    repeated = {name for (name, _), count in Counter(zip(names, receivers, strict=True)).items() if count > 1}
+    return set(names) - repeated
 
 
 def _may_pair(survey: Survey, column: Column, rows: list[int]) -> bool:
