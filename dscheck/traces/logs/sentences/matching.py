@@ -9,7 +9,14 @@ from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.language.rules.template_patterns import Translator
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ENTRY, NOTHING, THREAD, Place
-from dscheck.traces.events.stated_meanings import AFTER_ENTRY, RESOURCE, STATED_MEANINGS, VALUE_CAPTURES, stated_key
+from dscheck.traces.events.stated_meanings import (
+    AFTER_ENTRY,
+    MEANINGS,
+    RESOURCE,
+    STATED_MEANINGS,
+    VALUE_CAPTURES,
+    stated_key,
+)
 from dscheck.traces.logs.meaning.vocabulary import (
     ALIASES,
     STATED_DELIVERY,
@@ -176,6 +183,7 @@ class WordMatcher(WordFinder):
         self._entry_key = entry_key
         self._has_modes = any(word.captures("mode") for word in words)
         self._kept = frozenset(key for source in sources for key in _WORD_OF_FIELD.findall(source))
+        self._wanted = {word.text: self._kept.union(_uncaptured_values(word)) for word in words}
         acquires = [word for word in words if word.meaning is Meaning.ACQUIRE]
         is_section = all(SECTION in classes_in(word.text) for word in acquires)
         self._events = {word.text: _event_of(word, is_section=is_section) for word in words}
@@ -214,12 +222,13 @@ class WordMatcher(WordFinder):
         fields = sentence.fields
         if sentence.repeated and record[EVENT] == NAMES[Meaning.LEADER]:
             fields = with_higher_term(sentence)
-        kept = _kept_keys(tuple(fields), word.template.text, word.names, self._kept)
+        wanted = self._wanted[word.text]
+        kept = _kept_keys(tuple(fields), word.template.text, word.names, wanted)
         for key in kept:
             if fields[key] != message or key in self._kept:
                 record[key] = fields[key]
         if match and len(kept) < len(fields):
-            keys = _replaced_keys(tuple(fields), word.template.text, word.names, self._kept)
+            keys = _replaced_keys(tuple(fields), word.template.text, word.names, wanted)
             line.dropped = {key: fields[key] for key in keys}
         if word.meaning is Meaning.FENCED and "node" in record:  # Later, each record gets some node.
             record[RESOURCE] = record["node"]
@@ -323,6 +332,11 @@ def _is_cut_vector(vector: Sized, match: re.Match[str]) -> bool:
     return is_bare and _NEXT_ENTRY.match(match.string, match.end("vc")) is not None
 
 
+def _uncaptured_values(word: Word) -> list[str]:
+    """Return the keys that supply a value of a word's meaning. `holder` does, although it could also name a node."""
+    return [name for name in MEANINGS[word.meaning].values if not word.captures(name) and f"{name}=" not in word.text]
+
+
 def _event_of(word: Word, *, is_section: bool) -> str:
     """Return the name of the vocabulary that has the meaning of a word."""
     if not _DECIDING_CAPTURES.isdisjoint(word.names):
@@ -377,7 +391,7 @@ def is_recognized(line: Line) -> bool:
 
 @lru_cache(maxsize=1024)
 def _kept_keys(keys: tuple[str, ...], template: str, captures: tuple[str, ...], kept: frozenset[str]) -> list[str]:
-    """Return the keys of a record that do not compete with what a template states, or that `--field` reads."""
+    """Return the keys of a record that do not compete with what a template states, or that must be `kept`."""
     fields = [*captures, *(["clock"] if set(CLOCK_CAPTURES).intersection(captures) else [])]
 
     def competes(key: str) -> bool:

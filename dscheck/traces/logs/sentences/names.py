@@ -3,13 +3,14 @@
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import product, takewhile
 from string import digits
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
-from dscheck.traces.logs.meaning.vocabulary import Meaning, is_key_of_command, rank_of_key
+from dscheck.traces.logs.meaning.vocabulary import Meaning, is_key_of_command, plain_name, rank_of_key
 from dscheck.traces.logs.plain.times import are_interleaved
 from dscheck.traces.logs.sentences.clock_lines import join_clock_lines
 from dscheck.traces.logs.sentences.holders import Holders
@@ -19,22 +20,24 @@ from dscheck.traces.logs.sentences.matching import EVENT, NAMES, REPORT, Line, i
 from dscheck.traces.logs.sentences.stated_captures import WITH_ENTRIES
 from dscheck.traces.logs.sentences.words import Word
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
-from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, LOGGER
+from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, HOST, LOGGER
 from dscheck.traces.logs.templates.peer_lists import receivers
 
 _DIGITS = lazy_pattern(r"\d+")
 _BEFORE_NODE = lazy_pattern(r"(\S*[^\W\d]\S*\s*|\S+)\{node\}")  # `Process ` or `[` in a template
 
 
-def name_nodes(logs: Sequence[MatchedLog], renamed: Mapping[str, str]) -> str:
+def name_nodes(logs: Sequence[MatchedLog], renamed: Mapping[str, str], stated: str | None) -> str:
     """Give each record a node, unless the keys of all records name theirs. Return where the nodes come from.
 
     Args:
         renamed: the options `--node`.
+        stated: the source of `--field node`.
 
     Raises:
         TraceError: a line of the only file names no node, although other lines of it name several.
     """
+    _prefer_key_of_node([line.record for log in logs for line in log.lines if line.word], stated)
     for log in logs:
         join_clock_lines(log, _own_node)  # It needs to know which lines name no node.
     matched = [line for log in logs for line in log.lines if line.word]
@@ -52,6 +55,29 @@ def name_nodes(logs: Sequence[MatchedLog], renamed: Mapping[str, str]) -> str:
     if is_captured or not any("node" in line.record for line in matched):
         return ""
     return "the logger's name" if by_logger else "the file's name"
+
+
+def _prefer_key_of_node(records: Sequence[dict[str, Any]], stated: str | None) -> None:
+    """Let the first key of a node in each record be the one that the checks will read.
+
+    That is the stated key, or else the host if only that varies: in containers, pino logs `"pid": 1` in every line.
+    """
+    layouts = {tuple(node_keys(keys)) for keys in set(map(tuple, records))}
+    keys = layouts.pop() if len(layouts) == 1 else ()
+    if len(keys) < 2 or "node" in keys:
+        return
+    if stated in keys[1:]:
+        for record in records:
+            record["node"] = str(record[stated])
+    elif stated is None:
+        constant = list(takewhile(lambda key: len({str(record[key]) for record in records}) == 1, keys))
+        if len(constant) < len(keys) and _names_host(keys[len(constant)]):
+            for record, key in product(records, constant):
+                del record[key]
+
+
+def _names_host(key: str) -> bool:
+    return key in (CONTAINER, HOST) or plain_name(key) in ("host", "hostname")
 
 
 def _complete(log: MatchedLog, file_node: str, *, by_logger: bool, is_alone: bool) -> None:
