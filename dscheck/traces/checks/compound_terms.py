@@ -4,10 +4,12 @@ Programs order such terms in different ways, so they are only compared for equal
 """
 
 import json
+from collections.abc import Mapping
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.checks.elections import group_of
+from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import COMPOUND_TERM, packed
 from dscheck.traces.events.recorded_values import plain
@@ -41,9 +43,22 @@ def check(name: str, trace: Trace) -> TraceFinding:
         problem = f"{bare.node} leads without a term ({bare.place}), but other events have one."
         doubt = Doubt(Cause.INCOMPLETE, problem, "Log the term with every leader.", bare.place)
         return unknown(name, FindingKind.MISSING_FIELD, doubt)
+    if doubt_of_forms := _mixed_forms(first_of_term):
+        return unknown(name, FindingKind.UNCLEAR_READING, doubt_of_forms)
     tested = f"{counted(len(first_of_term), 'term')} with one leader each"
     counts = {"leaderships": len(first_of_term), "terms": len(first_of_term)}
     return accepted(name, tested, _UNORDERED, counts=counts, evidence=Evidence(len(leaders), ("leader",)))
+
+
+def _mixed_forms(first_of_term: Mapping[tuple[str | None, str], Event]) -> Doubt | None:
+    """Doubt other terms beside numbers, since they may be those numbers misprinted, as Go's `%!d(string=1)` is."""
+    numbers = [term for _, term in first_of_term if term.isdecimal()]
+    others = [(term, event) for (_, term), event in first_of_term.items() if not term.isdecimal()]
+    if not (numbers and others):
+        return None
+    term, event = others[0]
+    problem = f"The term {shortened(term)} at {event.place} cannot be compared with numbers such as {numbers[0]}."
+    return Doubt(Cause.UNREADABLE, problem, "Log all terms in one form.", event.place)
 
 
 def _term_of(event: Event) -> str | None:

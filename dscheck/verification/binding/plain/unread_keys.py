@@ -285,9 +285,13 @@ def unreadable_term(topic: Topic, binding: Binding, _: TraceFinding) -> Alternat
         return
     for key in binding.recognition.survey.candidates("term"):
         if values := key.names_at(topic.beginnings):
-            problem = f"`{key.source}` is named like a term, but {shortened(min(values))} cannot be read as one."
+            problem = f"`{key.source}` is named like a term, but {_least_like_a_number(values)} cannot be read as one."
             term = Suggestion(f"each value of `{key.source}` is a term", fields={"term": key.source})
             yield checked(problem, term, remedy_of(Suggestion("it is no term", fields={"term": "null"})))
+
+
+def _least_like_a_number(values: Collection[str]) -> str:
+    return shortened(min(values, key=lambda value: (value.isdecimal(), value)))
 
 
 def unmapped_key(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
@@ -486,7 +490,9 @@ def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
     for named in CLOCK_FIELDS:
         for key in recognition.survey.candidates(named):
             if not binding.states(named) and (values := key.names_at(rows)):
-                problem = f"`{key.source}` is named like a clock, but {shortened(min(values))} cannot be read as one."
+                problem = (
+                    f"`{key.source}` is named like a clock, but {_least_like_a_number(values)} cannot be read as one."
+                )
                 no_clock = Suggestion(f"`{key.source}` is no logical clock", fields={named: "null"})
                 yield unchecked(
                     problem,
