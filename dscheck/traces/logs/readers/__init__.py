@@ -155,8 +155,8 @@ def _require_lines_of_text(source: Source, *, allows_any_json: bool = False) -> 
     elif len(_CONTROL.findall(head)) > len(head) * _MAX_CONTROL_SHARE:
         content = "binary"
         remedy = (
-            "decompress it (only gzip, bzip2 and xz are read directly); OpenTelemetry's collector writes text with "
-            "`format: json` and no `compression`"
+            "decompress it (only gzip, bzip2, xz and Zstandard are read directly); OpenTelemetry's collector writes "
+            "text with `format: json` and no `compression`"
         )
     elif not allows_any_json and _MULTILINE_JSON.match(head):
         content = "JSON, but not one object per line"

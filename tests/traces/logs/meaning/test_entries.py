@@ -5,6 +5,7 @@ import gzip
 import json
 import lzma
 import random
+from compression import zstd
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -261,7 +262,7 @@ def test_blocks_are_read_like_single_lines(seeds: range, tmp_path: Path) -> None
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("codec", "suffix"), [(gzip, "gz"), (bz2, "bz2"), (lzma, "xz")])
+@pytest.mark.parametrize(("codec", "suffix"), [(gzip, "gz"), (bz2, "bz2"), (lzma, "xz"), (zstd, "zst")])
 def test_compressed_files(codec, suffix: str, tmp_path: Path) -> None:
     text = b"x" * (1 << 20) + b"\n"
     assert source_of(codec.compress(text) + codec.compress(b"end")).content() == text + b"end"

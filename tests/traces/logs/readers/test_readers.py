@@ -42,7 +42,7 @@ def test_undetected_format_is_reported() -> None:
     assert "--mapping" in error.help
     assert refused(" \n").message == "the file is empty"
     assert "host, mode" in refused('{"host": "a", "mode": "leader"}\n').help
-    assert "`format: json`" in refused(b"\x28\xb5\x2f\xfd\x04abc").help
+    assert "`format: json`" in refused(b"\0\0\0\x08\x28\xb5\x2f\xfd\x04abc").help
 
 
 @pytest.mark.second_tier

@@ -1,4 +1,4 @@
-"""Streaming decompression of gzip, bzip2 and xz, which are recognized by their first bytes."""
+"""Streaming decompression of gzip, bzip2, xz and Zstandard, which are recognized by their first bytes."""
 
 import re
 import zlib
@@ -14,6 +14,7 @@ _MAGIC_BY_MODULE = {
     "gzip": rb"\x1f\x8b",
     "bz2": rb"BZh[1-9](?:1AY&SY|\x17rE8P\x90)",  # a block, or the end of an empty stream
     "lzma": rb"\xfd7zXZ\0",
+    "compression.zstd": rb"\x28\xb5\x2f\xfd",
 }
 
 
@@ -53,6 +54,7 @@ def decompressed(name: str, blocks: Iterator[bytes], block_size: int) -> Iterato
         module = import_module(module_name)
     except ImportError as error:
         raise TraceError(place, f"cannot be decompressed: {error}", "decompress it first") from None
+    own_errors = [getattr(module, error) for error in ("LZMAError", "ZstdError") if hasattr(module, error)]
     compressed = _BlockFile(blocks)
     try:
         with module.open(compressed) as file:
@@ -61,7 +63,7 @@ def decompressed(name: str, blocks: Iterator[bytes], block_size: int) -> Iterato
         raise TraceError(
             place, "the compressed data ends in the middle", "was it copied while being written?"
         ) from None
-    except (OSError, zlib.error, getattr(module, "LZMAError", OSError)) as error:
+    except (OSError, zlib.error, *own_errors) as error:
         raise TraceError(place, f"the compressed data is damaged: {error}") from None
     if not compressed.is_at_end:  # `bz2` and `lzma` silently stop at other data, as after `cat a.xz b.log`.
         raise TraceError(place, "the compressed data is damaged, or is followed by other data")

@@ -16,7 +16,7 @@ from dscheck.host.files import files_below
 _NOT_TRACES = frozenset(
     {".dsc", ".map", ".md", ".rst", ".toml", ".yaml", ".yml", ".py", ".pyc", ".sh", ".pid", ".html", ".svg", ".png"}
 )
-COMPRESSED_SUFFIXES = (".gz", ".bz2", ".xz")
+COMPRESSED_SUFFIXES = (".gz", ".bz2", ".xz", ".zst")
 _MAX_NAMED_FILES = 3
 DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
 _YEAR_LAST = r"([0-3]\d)([0-3]\d)(20\d\d)"
