@@ -206,20 +206,24 @@ class _Failed(str):
 def _failures(column: Column, rows: list[int]) -> list[str]:
     """Return the values that mean a failure. The sample omits a record that differs from the others only in a 0."""
     failures = {spelled(column.values[row]) for row in rows if is_failure(column, row)}
-    has_ones = any(type(column.values.get(row)) is int for row in rows) and not _is_status_code(column)
+    has_ones = any(type(column.values.get(row)) is int for row in rows) and not _is_status_code(column.key)
     return sorted(failures | {"0"} if has_ones else failures)
 
 
-def _is_status_code(column: Column) -> bool:
-    return plain_name(column.key) in ("status", "result", "outcome", "error", "err", "phase", "stage", "type")
+def _is_status_code(key: str) -> bool:
+    return plain_name(key) in ("status", "result", "outcome", "error", "err", "phase", "stage", "type")
 
 
 def is_failure(column: Column, row: int) -> bool:
-    """Return whether a column says that the attempt in a record has failed. Under `status`, 0 may well be a success."""
-    value = column.values.get(row)
-    if value is not None and plain_name(column.key) in ("error", "err"):
+    """Return whether a column says that the attempt in a record has failed."""
+    return says_failure(column.key, column.values.get(row))
+
+
+def says_failure(key: str, value: object) -> bool:
+    """Return whether a value of a key for the outcome means a failure. Under `status`, 0 may well be a success."""
+    if value is not None and plain_name(key) in ("error", "err"):
         return plain_name(str(value)) not in _NO_ERROR
-    if type(value) is int and _is_status_code(column):
+    if type(value) is int and _is_status_code(key):
         return False
     return isinstance(value, _Failed) or (value is not None and plain_name(str(value)) in FAILURES)
 

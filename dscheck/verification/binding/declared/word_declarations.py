@@ -121,8 +121,8 @@ def declared(word: Word, line: int, lock: str = ONLY_LOCK) -> Template:
 
 def with_logged_keys(templates: Sequence[Template], sample: Sample) -> list[Template]:
     """Let each word read the keys that all its lines have, and that are named like captures of its meaning."""
-    keys = {template: _common_keys(template, sample) for template in templates if template.fields}
-    added = {template: dict(_fields_in(template, keys[template] or ())) for template in keys if template.option}
+    keys = {template: common_keys(template, sample) for template in templates if template.fields}
+    added = {template: dict(logged_fields(template, keys[template] or ())) for template in keys if template.option}
     for scope in _OF_WHOLE_HOLDS:  # A release without the name would end no hold.
         own = (one for one in keys if keys[one] is not None and any(row.scope == scope for row in meanings_of(one)))
         lacking = {one for one in own if scope not in added.get(one, ()) and len(fields_of(one).get(scope, ())) < 2}
@@ -133,7 +133,7 @@ def with_logged_keys(templates: Sequence[Template], sample: Sample) -> list[Temp
     return [with_fields(one, fields_of(one) | added[one]) if added.get(one) else one for one in templates]
 
 
-def _common_keys(template: Template, sample: Sample) -> list[str] | None:
+def common_keys(template: Template, sample: Sample) -> list[str] | None:
     """Return the keys that all sampled lines of a template have, or None if it has no line."""
     sentences = (member.sentence for member in sample.sentences)
     own = [
@@ -144,7 +144,8 @@ def _common_keys(template: Template, sample: Sample) -> list[str] | None:
     return [key for key in own[0].fields if all(one.fields.get(key) is not None for one in own)] if own else None
 
 
-def _fields_in(template: Template, keys: Sequence[str]) -> Iterator[tuple[str, Parts]]:
+def logged_fields(template: Template, keys: Sequence[str]) -> Iterator[tuple[str, Parts]]:
+    """Yield the fields that some keys of its lines certainly supply, and that a template does not capture."""
     fields = fields_of(template)
     rows = (row for row in meanings_of(template) if row is not RECOVERY)  # Its index would withdraw decisions.
     for capture in (name for row in rows for name in row.captures if name not in _ONLY_IF_CAPTURED):
@@ -169,6 +170,8 @@ def with_stated_fields(templates: Sequence[Template], sources: Mapping[str, str]
     """
     changed = list(templates)
     for name, source in sources.items():
+        if (name, source.strip()) == ("success", "null"):  # It is no field, and only rules out a failure.
+            continue
         key = FIELDS_OF_CAPTURES.get(name, name)
         positions = [at for at, template in enumerate(templates) if _has_field(template, name, key)]
         if not positions:

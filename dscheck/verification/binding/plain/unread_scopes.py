@@ -42,10 +42,15 @@ def unread_scope(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
         if columns or field not in _LIKELY_WORDS or binding.states(field):
             continue
         for column in varying:
-            if rank_of_key(column.key, field) is not None or _LIKELY_WORDS[field].intersection(words_in(column.key)):
+            if may_divide_events(column.key, field):
                 suggestion = Suggestion(f"`{column.source}` is the {field}", fields={field: column.source})
                 problem = f"The result is different if `{column.source}` is the {field}."
                 yield checked(problem, suggestion, f"If it is not, pass --field {field}=null.")
+
+
+def may_divide_events(key: str, field: str) -> bool:
+    """Return whether the name of a key suggests it as the `index`, the `group` or the `lock`."""
+    return rank_of_key(key, field) is not None or not _LIKELY_WORDS[field].isdisjoint(words_in(key))
 
 
 def entry_without_action(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:

@@ -14,7 +14,7 @@ from dscheck.traces.events.event import Event, Place
 from dscheck.traces.events.packed_events import CodedColumn, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import VERDICTS
+from dscheck.traces.guesses import VERDICTS, settle
 from dscheck.traces.lifetimes.origins import origins_of
 from dscheck.traces.lifetimes.subjects import with_dated_subjects
 from dscheck.traces.logs.meaning.entries import entry_of_text
@@ -33,10 +33,22 @@ from dscheck.verification.binding.declared.word_declarations import fields_of, w
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.binding.rule_runs import RuleRun
 from dscheck.verification.settling.pass_context import PassContext, Run
-from dscheck.verification.settling.templates.declared_words import as_lines_of_file, declared_words, redeclared
+from dscheck.verification.settling.templates.declared_words import (
+    DeclaredWord,
+    as_lines_of_file,
+    declared_words,
+    redeclared,
+)
 from dscheck.verification.settling.templates.shadows import matches
 from dscheck.verification.settling.templates.skipped_values import SkippedValues
-from dscheck.verification.settling.templates.weighing import WEIGHED_CHECKS, TemplateReading, Weighing, with_only_holder
+from dscheck.verification.settling.templates.unread_pairs import UnreadPairs
+from dscheck.verification.settling.templates.weighing import (
+    WEIGHED_CHECKS,
+    TemplateReading,
+    Weighing,
+    finding_under,
+    with_only_holder,
+)
 
 
 def with_skipped_text_weighed(result: TraceResult, run: Run, rules: RuleRun) -> TraceResult:
@@ -49,7 +61,9 @@ def with_skipped_text_weighed(result: TraceResult, run: Run, rules: RuleRun) -> 
         if not (reading.words and reading.sample.sentences):
             return result
         settled = Weighing(reading.summary()).settled(result, reading.skipped_values(result.findings))
-        findings = tuple(reading.completed(*one) for one in settled)
+        findings = tuple(
+            reading.completed(reading.with_pairs_weighed(finding, result), statement) for finding, statement in settled
+        )
     return replace(result, findings=findings)
 
 
@@ -102,19 +116,32 @@ class _DeclaredReading:
         return Sample(members, self._rules.sample().is_whole)
 
     @cached_property
-    def _sampled_words(self) -> dict[Place, Word]:
-        is_sampled = np.isin(self._events.lines(), [member.sentence.line for member in self.sample.sentences])
-        positions = np.flatnonzero(is_sampled & (self._codes >= 0))
-        positions = positions[np.argsort(-self._codes[positions], kind="stable")]  # The first word of a line wins.
-        return dict(
-            zip(
-                self._events.places_at(positions), CodedColumn(self._codes[positions], self.words).values(), strict=True
-            )
-        )
+    def _sampled_declarations(self) -> dict[Place, DeclaredWord]:
+        return self._declarations_at([member.sentence.line for member in self.sample.sentences])
+
+    def _declarations_at(self, lines: Sequence[int]) -> dict[Place, DeclaredWord]:
+        """Return the declaration of each event with one of some line numbers. The first of a line wins."""
+        positions = np.flatnonzero(np.isin(self._events.lines(), lines) & (self._codes >= 0))
+        positions = positions[np.argsort(-self._codes[positions], kind="stable")]
+        declarations = CodedColumn(self._codes[positions], self._declared).values()
+        return dict(zip(self._events.places_at(positions), declarations, strict=True))
 
     def _word_for(self, member: Sampled) -> Word | None:
-        word = self._sampled_words.get(Place(member.file, member.sentence.line))
-        return word or next((one for one in self._ignored if matches(one, member)), None)
+        if declared := self._sampled_declarations.get(Place(member.file, member.sentence.line)):
+            return declared.word
+        return next((one for one in self._ignored if matches(one, member)), None)
+
+    def _declared_line(self, place: Place) -> tuple[DeclaredWord, Sentence] | None:
+        declarations = self._sampled_declarations if place in self._sentences else self._declarations_at([place.line])
+        return (declarations[place], self._sentence_at(place)) if place in declarations else None
+
+    @cached_property
+    def _pairs(self) -> UnreadPairs:
+        return UnreadPairs(self._declared, self.sample, self._run.context.options.fields, self._declared_line)
+
+    def with_pairs_weighed(self, finding: TraceFinding, result: TraceResult) -> TraceFinding:
+        """Withhold a verdict of a run that depends on a pair which no declaration reads."""
+        return settle(finding, self._pairs.guesses(), partial(finding_under, self._results_of, result, finding)).finding
 
     def summary(self) -> TemplateReading:
         """Return what `Weighing` needs."""
@@ -217,12 +244,15 @@ class _DeclaredReading:
         return templates if is_changed else with_stated_fields(templates, other.fields)
 
     def _results_under(self, other: Suggestion) -> list[TraceResult]:
+        try:
+            return self._results_of(self._templates_under(other))
+        except BadWord as error:
+            raise TraceError(Place(self._run.file, 0), str(error)) from None
+
+    def _results_of(self, templates: Sequence[Template]) -> list[TraceResult]:
         run = self._run
         context = run.context
-        try:
-            rules = replace(self._rules.rules, templates=tuple(self._templates_under(other)), rules={})
-        except BadWord as error:
-            raise TraceError(Place(run.file, 0), str(error)) from None
+        rules = replace(self._rules.rules, templates=tuple(templates), rules={})
         if _has_named_and_fixed_locks(rules.templates) and not _has_named_and_fixed_locks(self._rules.rules.templates):
             raise TraceError(Place(run.file, 0), "only some lines of a hold would name its lock")
         timeout = context.supervisor.limits.remaining().timeout

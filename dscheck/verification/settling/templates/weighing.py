@@ -117,10 +117,7 @@ class Weighing:
         of_checks[FENCED.check] = [*of_stated, Guess(GuessTopic.EVENT, FindingKind.ONE_NODE, self._one_token, accepted)]
         settled = []
         for finding in result.findings:
-
-            def check(other: Suggestion, finding: TraceFinding = finding) -> TraceFinding:
-                return self._finding_under(other, result, finding)
-
+            check = partial(finding_under, self._results_under, result, finding)
             own = of_checks.get(finding.check, ())
             settled.append(settle(self._with_preamble(finding), map(self._with_statements, own), check))
         return settled
@@ -153,21 +150,11 @@ class Weighing:
 
         return guess._replace(alternatives=alternatives)
 
-    def _finding_under(self, other: Suggestion, result: TraceResult, finding: TraceFinding) -> TraceFinding:
+    def _results_under(self, other: Suggestion) -> Sequence[TraceResult]:
         key = repr((other.words, other.fields))
-        try:
-            if key not in self._results:
-                self._results[key] = self._reading.results_under(other)
-        except TraceError as error:  # It is about templates that the user has not written.
-            doubt = Doubt(Cause.UNFINISHED, f"The other reading cannot be checked: {error.message}.", "")
-            return unknown(finding.check, FindingKind.UNCLEAR_READING, doubt)
-        runs = self._results[key]
-        own = [run for run in runs if run.name == result.name] or runs
-        findings = [one for run in own for one in run.findings]
-        found = [one for one in findings if one.check == finding.check]
-        if not found and finding.check in OF_REPLICAS:  # The other reading has `decide` for `apply`.
-            found = [one for one in findings if one.check in OF_REPLICAS]
-        return max(found, key=lambda one: one.outcome is TraceOutcome.REJECTED, default=finding)
+        if key not in self._results:
+            self._results[key] = self._reading.results_under(other)
+        return self._results[key]
 
     @cached_property
     def _of_replicas(self) -> list[Guess[Suggestion]]:
@@ -335,6 +322,26 @@ class Weighing:
         # Small integers that contradict the order of the lines reject nothing, but leave the reading unclear.
         conflict = FindingKind.CLOCK_BEHIND_A_SEND if finding.check == CLOCKS else FindingKind.UNCLEAR_READING
         yield Alternative(evidence, suggestion, suggestion, conflicts=(conflict,))
+
+
+def finding_under[Reading](
+    results_under: Callable[[Reading], Sequence[TraceResult]],
+    result: TraceResult,
+    finding: TraceFinding,
+    other: Reading,
+) -> TraceFinding:
+    """Return the counterpart that a finding of a run has in another reading."""
+    try:
+        runs = results_under(other)
+    except TraceError as error:  # It is about templates that the user has not written.
+        doubt = Doubt(Cause.UNFINISHED, f"The other reading cannot be checked: {error.message}.", "")
+        return unknown(finding.check, FindingKind.UNCLEAR_READING, doubt)
+    own = [run for run in runs if run.name == result.name] or runs
+    findings = [one for run in own for one in run.findings]
+    found = [one for one in findings if one.check == finding.check]
+    if not found and finding.check in OF_REPLICAS:  # The other reading has `decide` for `apply`.
+        found = [one for one in findings if one.check in OF_REPLICAS]
+    return max(found, key=lambda one: one.outcome is TraceOutcome.REJECTED, default=finding)
 
 
 def with_only_holder(acceptance: TraceFinding, holders: Collection[str]) -> TraceFinding:
