@@ -13,8 +13,8 @@
 
 `choose` in `readers` picks a reader from the first lines. JSON with a logger's fields counts as a service's log, not as
 dscheck's own format. `meaning.entries` then turns each line into an entry, for the built-in checks, rules and `dscheck
-events` alike, so all see the same node and time. The exceptions, kept for compatibility, are a line with two times
-(`meaning.line_times`) and the names of threads (`meaning.detection.writers`).
+events` alike, so all see the same node and time. The exceptions are a line with two times, of which the checks need the
+finer (`meaning.line_times`), and the names of threads (`meaning.detection.writers`).
 
 Long logs have three shortcuts, and tests compare each with reading every line in full:
 
