@@ -87,6 +87,8 @@ class Table:
     def native_record(self, row: Mapping[str, str]) -> dict[str, Any]:
         """Return the native fields of a row whose cells are given by column name."""
         cells = {field: row[name] for name, field in zip(self.names, self.fields, strict=True) if name in row}
+        if not cells.get("src", "[").startswith("["):  # It is the sender beside a `dst`, and no `[file, line]`.
+            cells["other.src"] = cells.pop("src")
         return text_fields(cells)
 
 
