@@ -81,7 +81,7 @@ class GoCache:
 
     def _search(self, path: str) -> Replays:
         from dscheck.traces.logs.go_tests.replays import find_replays, find_wrapped_replays
-        from dscheck.traces.logs.syntax.service_logs.log_envelopes import array_elements
+        from dscheck.traces.logs.syntax.json_documents import array_elements
         from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER
 
         source = open_source(path)
@@ -90,7 +90,7 @@ class GoCache:
         if form in EXPORTS:
             messages = exported_lines(form, self._options)(source, SkippedLines(path, permitted=True))
         elif starts_array_of_objects(source.head):
-            messages = array_elements(source)
+            messages = array_elements(source, SkippedLines(path, permitted=True))
         else:
             return find_replays(source.line_blocks())
         lines = ((number, envelope.get(CONTAINER, ""), text) for number, envelope, text in messages)

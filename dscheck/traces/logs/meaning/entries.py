@@ -35,7 +35,7 @@ from dscheck.traces.logs.meaning.stated_layout import note_unused_parts, state_t
 from dscheck.traces.logs.meaning.uncaught_exceptions import UncaughtExceptions
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
 from dscheck.traces.logs.syntax.files.sources import LineBlock, Source, plain_text
-from dscheck.traces.logs.syntax.json_documents import document_lines
+from dscheck.traces.logs.syntax.json_documents import array_elements, document_lines
 from dscheck.traces.logs.syntax.json_text import starts_array_of_objects
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
@@ -46,7 +46,6 @@ from dscheck.traces.logs.syntax.service_logs.log_envelopes import (
     WRAPPER,
     LineReader,
     LoggedLine,
-    array_elements,
     has_custom_fields,
     unwrapped_lines,
 )
@@ -415,7 +414,7 @@ class EntryReader:
         if self._exported:
             return self._exported(source, self._skipped)
         if self.is_array:
-            return self.select_elements(array_elements(source))
+            return self.select_elements(array_elements(source, self._skipped))
         blocks = source.line_blocks()
         if self.is_run_log:
             return run_log_lines(all_lines(blocks))

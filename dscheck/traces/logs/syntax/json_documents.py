@@ -17,7 +17,7 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.syntax.files.sources import Source, limited_record
-from dscheck.traces.logs.syntax.json_text import JsonCursor, object_or_none
+from dscheck.traces.logs.syntax.json_text import JsonCursor, object_or_none, objects_in_array
 from dscheck.traces.logs.syntax.service_logs.log_envelopes import LoggedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
@@ -53,15 +53,26 @@ def document_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine
     document = cursor.value()
     lists = _lists_in(document, (), Place(source.name, 1)) if cursor.at_end() else {}
     cursor = JsonCursor(text, source.name)
-    if lists and "\n" not in text.strip():
-        note = f"{source.name} has one line, so `:3` stands for its third event."
-        skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))
-        for index, (_, envelope, record) in enumerate(_records_below(cursor, (), lists), 1):
-            yield index, envelope, record
-    elif lists:
-        yield from _records_below(cursor, (), lists)
+    if lists:
+        yield from _numbered(_records_below(cursor, (), lists), text, source.name, skipped)
     while not cursor.at_end():
         yield _record(cursor, cursor.line, None)
+
+
+def array_elements(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
+    """Like `document_lines`, for an array whose objects are the records whatever they contain."""
+    text = source.text()
+    elements = objects_in_array(text, source.name)
+    records: Iterator[LoggedLine] = ((line, {}, limited_record(one, source.name, line)) for line, _, one in elements)
+    return _numbered(records, text, source.name, skipped)
+
+
+def _numbered(records: Iterator[LoggedLine], document: str, file: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
+    if "\n" in document.strip():
+        return records
+    note = f"{file} has one line, so `:3` stands for its third event."
+    skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))
+    return ((index, envelope, text) for index, (_, envelope, text) in enumerate(records, 1))
 
 
 def _record(cursor: JsonCursor, line: int, owner: str | None) -> LoggedLine:

@@ -23,8 +23,8 @@ from itertools import chain
 from typing import Any
 
 from dscheck.traces.account import Cause
-from dscheck.traces.logs.syntax.files.sources import Source, limited_record, plain_text
-from dscheck.traces.logs.syntax.json_text import object_or_none, objects_in_array, repeated_keys
+from dscheck.traces.logs.syntax.files.sources import Source, plain_text
+from dscheck.traces.logs.syntax.json_text import object_or_none, repeated_keys
 from dscheck.traces.logs.syntax.service_logs.collection_times import (
     COLLECTED,
     without_delay,
@@ -86,12 +86,6 @@ def unwrapped_line(number: int, envelope: dict[str, Any], line: str, skipped: Sk
     if TIME in prefix:
         _report_runtime_doubts(number, envelope, line, prefix, text, skipped)
     return _with_envelope(number, envelope, prefix, text, skipped)
-
-
-def array_elements(source: Source) -> Iterator[LoggedLine]:
-    """Yield the objects of a JSON array as lines with empty envelopes."""
-    for number, _, text in objects_in_array(source.text(), source.name):
-        yield number, {}, limited_record(text, source.name, number)
 
 
 def _with_envelope(
