@@ -78,7 +78,7 @@ class RunRecorder:
                 self._add_step(actor, state, step, step.successor)
             state = step.successor
         header = replace(self._header(settings), unit=unit)
-        return Trace(self._name, "simulation", "it was simulated", header, tuple(self._events))
+        return Trace(self._name, "simulation", "it was simulated", header, tuple(self._events), has_header=True)
 
     def _header(self, settings: Mapping[str, Any]) -> TraceHeader:
         system = self._system
