@@ -14,6 +14,7 @@ from itertools import filterfalse
 
 from dscheck.base.limits import LimitReached
 from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.doubts import concluded, with_vacuity_as_warnings
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.logs.runs.grouping import name_of, repeated_files
@@ -90,6 +91,10 @@ def _decide_merged(context: PassContext, sources: Sequence[str | Trace]) -> Trac
     (run,) = context.rereader.runs_in(sources, reading, merge=True)
     trace = context.rereader.for_spec(run.trace, sources, replace(reading, merge=True))
     result = decide_by_each_reading(Run(context, trace, run.file, sources, reading, is_trial=True))
+    # A doubt of the joined run suggests a violation that no log shows by itself, unless it is about vacuity.
+    assumed = context.options.assumed
+    findings = (concluded(with_vacuity_as_warnings(one, assumed), assumed, strict=False) for one in result.findings)
+    result = replace(result, findings=tuple(findings))
     if not is_accepted(result):
         return result
     # Separate runs may repeat a file, but its doubled events must not be what explains the others.
