@@ -159,3 +159,50 @@ def test_a_misprinted_term_is_no_other_term(terms, code):
     lines = [f"10:00:0{at}.204,s{at},became_leader,{term}\n" for at, term in enumerate(terms)]
     Path("app.csv").write_text("".join(["time,server,event,term\n", *lines]), "utf-8")
     assert dscheck.verify("app.csv").exit_code() == code
+
+
+@pytest.mark.parametrize("key", ["src", "seq", "args", "role"])
+@pytest.mark.parametrize(("received", "code"), [("[0,1]", 1), pytest.param("[2,1]", 0, marks=pytest.mark.second_tier)])
+def test_a_key_of_the_program_is_no_own_field_beside_a_vector(key, received, code):
+    rows = ['a,sends,m1,"[1,0]",7', 'a,sends,m2,"[2,0]",7', f'b,received,m2,"{received}",3']
+    Path("app.csv").write_text("\n".join([f"server,event,msg_id,vc,{key}", *rows, ""]), "utf-8")
+    report = dscheck.verify("app.csv")
+    assert report.exit_code() == code
+    assert all(one.kind != "duplicate" for one in report.traces[0].findings)
+
+
+@pytest.mark.parametrize(("received", "code"), [("[0,1]", 1), ("[1,1]", 0)])
+def test_src_may_be_the_sender_in_a_table_of_own_fields(received, code):
+    rows = ["node,kind,src,dst,msg,vc", 'a,send,a,b,m1,"[1,0]"', f'b,recv,a,b,m1,"{received}"', ""]
+    Path("app.csv").write_text("\n".join(rows), "utf-8")
+    assert dscheck.verify("app.csv").exit_code() == code
+
+
+@pytest.mark.parametrize(("verb", "code"), [("re-acquired", 3), ("awaits", 0)])
+def test_unread_lines_are_found_in_an_array_of_one_line(verb, code):
+    texts = ["a acquired lock", f"b {verb} lock", "a released lock", "b acquired lock", "b released lock"]
+    records = [{"time": f"2026-01-05T10:00:0{at}Z", "message": text} for at, text in enumerate(texts)]
+    Path("app.json").write_text(json.dumps(records), "utf-8")
+    report = dscheck.verify("app.json", rules=as_rules(LOCK)[1])
+    lines = {finding.place.line for finding in report.traces[0].findings if finding.outcome == "unknown"}
+    assert (report.exit_code(), lines) == (code, {2} if code else set())
+
+
+@pytest.mark.parametrize(("second", "code"), [(30, 3), (10, 0)])
+def test_separate_runs_are_unknown_if_together_they_raise_a_doubt(second, code):
+    logs = {
+        "x": [(0, "a", "leader", 1), (second, "b", "follower", 1)],
+        "y": [(5, "c", "follower", 1), (20, "b", "leader", 2)],
+    }
+    keys = ("ts", "node", "role", "term")
+    for name, rows in logs.items():
+        records = (dict(zip(keys, (f"2024-03-05T10:00:{at:02}.000Z", *rest), strict=True)) for at, *rest in rows)
+        Path(f"{name}.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records), "utf-8")
+    assert dscheck.verify(["x.jsonl", "y.jsonl"]).exit_code() == code
+
+
+@pytest.mark.parametrize(("ending", "code"), [("idle", 3), ("step", 0)])
+def test_a_name_that_endings_have_too_begins_nothing(ending, code):
+    lines = ["step node=a role=leader", "step node=b rows=3", f"{ending} node=a role=follower"]
+    write_log("; ".join([*lines, "step node=c role=leader", f"{ending} node=c role=follower"]))
+    assert dscheck.verify("app.log").exit_code() == code

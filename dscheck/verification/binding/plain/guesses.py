@@ -205,7 +205,10 @@ def _unread_beginning(topic: Topic, binding: Binding, _: TraceFinding) -> Altern
             problem = f"The sentence {shortened(name)} was not read, although it may begin a {_NOUNS[topic.check]}."
             suggestion = Suggestion("that sentence begins none", words={name: Meaning.IGNORE})
             yield unchecked(problem, suggestion, "If it does, declare it in a rule file: see `dscheck verify -h`.")
-    unknown = (name for name in names if recognition.survey.name_of(name) is None)
+    # A name such as `step` begins nothing if the lines that end a hold have it too.
+    endings = [row for row in topic.rows if row not in topic.beginnings]
+    of_endings = {name for events in recognition.survey.event_columns for name in events.column.names_at(endings)}
+    unknown = (name for name in names if recognition.survey.name_of(name) is None and name not in of_endings)
     for name in [name for name in unknown if unread_names.may_begin(name, topic.check)][:_MAX_NAMES]:
         if unread_names.is_takeover(name) or not _is_routine(name, topic, recognition):
             problem = f"The event {shortened(name)} was not read, although it may begin a {_NOUNS[topic.check]}."
