@@ -33,7 +33,8 @@ SEEDS = [
 
 
 def conformance(*sources, **options):
-    report = dscheck.verify(*sources, checks=["conformance"], durations=True, **options)
+    # A short random run need not have a duration that could be exceeded.
+    report = dscheck.verify(*sources, checks=["conformance"], durations=True, assume="nothing-measured", **options)
     assert not report.errors, str(report)
     return [next(one for one in trace.findings if one.check == "conformance") for trace in report.traces]
 

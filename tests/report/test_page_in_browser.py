@@ -105,7 +105,7 @@ def test_the_violating_step_and_the_lane_names_are_in_the_viewport(show, spec, c
         assert in_view(tab, ".event.here.guilty")
         assert tab.locator(LANE_NAMES).first.evaluate(FONT_PIXELS) >= 7
 
-    for _ in range(3):
+    for _ in range(5):
         tab.keyboard.press("+")
     assert not in_view(tab, LANE_NAMES)
     assert in_view(tab, ".event.here.guilty")

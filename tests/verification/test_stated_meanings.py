@@ -434,13 +434,15 @@ def test_the_captures_are_read_in_bulk_too(route):
 @pytest.mark.parametrize("name", STATED_MEANINGS)
 def test_a_run_gives_the_verdict(name, is_faulty, capsys, monkeypatch):
     story = STORIES[name]
-    caught_up = [entry("b", "apply", 2, "y")] if name == "apply" and not is_faulty else []  # A run ends finished.
+    must_catch_up = name in ("apply", "decide") and not is_faulty  # A run ends finished.
+    caught_up = [entry("b", name, 2, "y")] if must_catch_up else []
     events = [*LOCK, *story.events, *caught_up, *[story.fault] * is_faulty]
     saved("lines", (f"{node} {sentence(meaning, own)}" for node, meaning, own in events))
     options = [part for pair in templates(events).items() for part in ("--word", "=".join(pair))]
     options += [part for key, value in story.keywords.items() for part in (f"--{key}", value)]
     settings = [f"verify = {json.dumps(shlex.join(options))}", 'ready = "ready"', 'rest = "0.2s"']
     nodes = ["[nodes]", """all = 'echo ready; cat "$HERE/lines"; sleep 60'"""]
+    settings.append('assume = ["late-faults"]')  # The program prints its whole log at once.
     faults = ["[faults]", 'kinds = ["pause"]', "count = 1", 'gap = "0.1s"', 'length = "0.1s"']
     monkeypatch.setattr("tempfile.tempdir", str(Path.cwd()))
     assert run(["run", saved("app.run.toml", [*settings, *nodes, *faults]), "--runs", "1"]) == int(is_faulty)

@@ -106,7 +106,6 @@ CASES = [
     ("multicast", CROSSED, "total_order", {"TOTAL": True}),
     ("multicast", f"{CROSSED}; T kill 2", "", {"TOTAL": True}),
     ("multicast", f"{TWO}; 1 casts a; 2 casts b; 1 gets b; 2 gets b; 1 gets a; 2 gets a", "", {"TOTAL": True}),
-    ("multicast", f"{CROSSED}; 2 gets a", "delivery", {}),
     ("multicast", f"{CROSSED}; 1 casts c", "everywhere", {}),
     ("multicast", f"{CROSSED}; 1 casts c; 1 gets c; T kill 1", "", {}),
     ("multicast", f"{TWO}; 3 up; 1 casts a; 2 gets a; T kill 1", "everywhere", {}),
@@ -184,6 +183,7 @@ CAUSAL = {"delivery": ["causal"]}
         [
             (f"{ANSWERED}; 3 gets a; T kill 3", CAUSAL, "has_causes"),
             (f"{ANSWERED}; 3 gets q; T kill 3", CAUSAL, ""),
+            (f"{CROSSED}; 2 gets a", {"checks": ["delivery"]}, "delivery"),
             (f"{ANSWERED}; 3 gets a; T kill 3", {"delivery": ["fifo"]}, ""),
             (f"{TWO}; 1 casts a; 1 casts b; 1 gets a; 1 gets b; 2 gets b; T kill 2", {"delivery": ["fifo"]}, "no_gap"),
         ],

@@ -85,7 +85,8 @@ def test_no_time_window_gives_a_wrong_verdict(tmp_path, workload, seeds):
             division = random.choice(["one file", "per node", "rotated"])
             facts = window_of(workload, random, broken=broken)
             paths = write_logs(tmp_path / f"{seed}-{broken}", facts, division, dict.fromkeys(NODES, style))
-            report = dscheck.verify(paths)
+            # Otherwise a receive without a send is only noted.
+            report = dscheck.verify(paths, checks=["delivery"] if workload == "messages" else ())
             allowed = ["rejected" if broken else "accepted"]
             if workload == "messages" or (workload == "register" and not broken):
                 allowed.append("unknown")  # A send or a write may have been cut off.
