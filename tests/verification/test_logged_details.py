@@ -201,8 +201,8 @@ def test_separate_runs_are_unknown_if_together_they_raise_a_doubt(second, code):
     assert dscheck.verify(["x.jsonl", "y.jsonl"]).exit_code() == code
 
 
-@pytest.mark.parametrize(("ending", "code"), [("idle", 3), ("step", 0)])
+@pytest.mark.parametrize(("ending", "code"), [("idle", 3), ("leadership", 0)])
 def test_a_name_that_endings_have_too_begins_nothing(ending, code):
-    lines = ["step node=a role=leader", "step node=b rows=3", f"{ending} node=a role=follower"]
-    write_log("; ".join([*lines, "step node=c role=leader", f"{ending} node=c role=follower"]))
+    turn = "leadership node={0} role=leader; {1}{2} node={0} role=follower"
+    write_log(f"{turn.format('a', 'leadership node=b rows=3; ', ending)}; {turn.format('c', '', ending)}")
     assert dscheck.verify("app.log").exit_code() == code
