@@ -184,6 +184,8 @@ class _Check:
         settings = self._shown_settings()
         return replace(
             result,
+            # The explored instance may have one process, and so switch off a property that others examine.
+            properties=tuple(replace(one, switched_off=False) for one in result.properties),
             reason=reason,
             settings=settings,
             assumptions=assumptions,

@@ -91,6 +91,14 @@ def test_proof_without_search_accepts_only_true_invariants(body, claim, settings
     assert not least or " is not inductive under `Node " in found["reason"]
 
 
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("premise", "outcome"), [("p != q", "holds"), ("QUORUM < 0", "unknown")])
+def test_an_instance_of_one_process_switches_off_nothing(premise, outcome, run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 2)
+    claim = f"forall p, q in Node: {premise} implies (q not in p.heard or q.said)"
+    assert run_check(greeting(claim=claim))["outcome"] == outcome
+
+
 @pytest.mark.parametrize(("body", "claim", "settings", "least"), [case for case in CASES if case[-1] in {2, 3}])
 def test_violation_is_shown_in_the_smallest_instance(body, claim, settings, least, run_check):
     found = run_check(greeting(body, claim, settings))
