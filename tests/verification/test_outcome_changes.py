@@ -22,7 +22,7 @@ PLACES = {
         "deciding/specs.py": {"_conformance"},
         "inputs/supervision.py": {"supervised", "using_spec"},
         "settling/bound_runs.py": {"_without_tie_in_time"},
-        "settling/templates/weighing.py": {"_finding_under"},  # The check of an alternative that cannot be read.
+        "settling/templates/weighing.py": {"finding_under"},  # The check of an alternative that cannot be read.
     },
     "settle": {  # These only wrap the outcome of a whole run, so that `settle` can compare it.
         "deciding/delimited_runs.py": {"_confirmed_by"},

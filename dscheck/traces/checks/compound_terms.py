@@ -51,9 +51,12 @@ def check(name: str, trace: Trace) -> TraceFinding:
 
 
 def _mixed_forms(first_of_term: Mapping[tuple[str | None, str], Event]) -> Doubt | None:
-    """Doubt other terms beside numbers, since they may be those numbers misprinted, as Go's `%!d(string=1)` is."""
+    """Doubt other terms beside integers, since they may be those misprinted, as Go's `%!d(string=1)` is.
+
+    A ballot such as `2.1` is none, although its neighbour `2.0` has been read as 2.
+    """
     numbers = [term for _, term in first_of_term if term.isdecimal()]
-    others = [(term, event) for (_, term), event in first_of_term.items() if not term.isdecimal()]
+    others = [(term, event) for (_, term), event in first_of_term.items() if not term.replace(".", "").isdecimal()]
     if not (numbers and others):
         return None
     term, event = others[0]

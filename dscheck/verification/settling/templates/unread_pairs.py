@@ -89,10 +89,14 @@ class UnreadPairs:
     def _keys(self) -> dict[Template, list[str] | None]:
         return {one.template: common_keys(one.template, self._sample) for one in self._declared}
 
+    @cached_property
+    def _texts(self) -> list[str]:
+        return [text for member in self._sample.sentences for text in member.sentence.texts]
+
     def _unread_fields(self, template: Template, row: StatedMeaning) -> Iterator[tuple[str, Parts]]:
         if template.option:  # It is a word, and has read its keys.
             return
-        keys = [key for key in self._keys[template] or () if not _is_read(key, template)]
+        keys = [key for key in self._keys[template] or () if not _is_read(key, template, self._texts)]
         found = list(logged_fields(template, keys))
         for field in filter(row.captures.__contains__, (row.scope, INDEX) if row.check else ()):
             found += ((field, ("", key, "")) for key in keys if may_divide_events(key, field))
@@ -134,7 +138,9 @@ class UnreadPairs:
             if (line := self._line_at(place)) and line[0].word.meaning is meaning:
                 (_, template), sentence = line
                 keys = (key for key in sentence.fields if rank_of_key(key, field) is not None)
-                found[place] = {key: sentence.fields[key] for key in keys if not _is_read(key, template)}
+                found[place] = {
+                    key: sentence.fields[key] for key in keys if not _is_read(key, template, sentence.texts)
+                }
         return found
 
 
@@ -146,5 +152,8 @@ def _check_of(row: StatedMeaning) -> str | None:
     return row.check or _CHECKS_OF_FIELDS.get(row.field[0])
 
 
-def _is_read(key: str, template: Template) -> bool:
-    return key in template.holes or f"{key}=" in template.text
+def _is_read(key: str, template: Template, texts: Sequence[str]) -> bool:
+    """Return whether a template names a key, or has its pair within a capture in the first text that it matches."""
+    match = next(filter(None, map(template.exact.search, texts)), None)
+    captures = filter(None, match.groupdict().values()) if match else ()
+    return key in template.holes or any(f"{key}=" in text for text in (template.text, *captures))

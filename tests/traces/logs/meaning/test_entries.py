@@ -261,12 +261,18 @@ def test_blocks_are_read_like_single_lines(seeds: range, tmp_path: Path) -> None
             assert general == fast, (seed, preambles)
 
 
+def as_zstd_does(data):
+    return zstd.compress(data, options={zstd.CompressionParameter.checksum_flag: 1})
+
+
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("codec", "suffix"), [(gzip, "gz"), (bz2, "bz2"), (lzma, "xz"), (zstd, "zst")])
-def test_compressed_files(codec, suffix: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("compress", "suffix"), [(gzip.compress, "gz"), (bz2.compress, "bz2"), (lzma.compress, "xz"), (as_zstd_does, "zst")]
+)
+def test_compressed_files(compress, suffix: str, tmp_path: Path) -> None:
     text = b"x" * (1 << 20) + b"\n"
-    assert source_of(codec.compress(text) + codec.compress(b"end")).content() == text + b"end"
-    whole = codec.compress(b"node=a role=leader term=1\n")
+    assert source_of(compress(text) + compress(b"end")).content() == text + b"end"
+    whole = compress(b"node=a role=leader term=1\n")
     for damaged in (whole[:-5], whole[:14] + bytes(10) + whole[24:]):
         with pytest.raises(TraceError, match="compressed data"):
             source_of(damaged).content()
