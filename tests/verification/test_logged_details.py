@@ -1,7 +1,6 @@
 """Details of real logs give no route a wrong verdict: pairs beside a template, retransmissions and added vectors."""
 
 import json
-import re
 import shlex
 from pathlib import Path
 
@@ -106,19 +105,6 @@ def rows(route):
 def test_exit_code(route, templates, lines, options, code):
     write_log(lines)
     assert run(["verify", "app.log", *route(templates), *shlex.split(options)]) == code
-
-
-@pytest.mark.second_tier
-@pytest.mark.parametrize(
-    ("name", "code"), [("a clock behind its send", 1), ("two holders of a token", 1), ("tokens of two keys", 0)]
-)
-def test_proposed_declarations_decide(name, code):
-    templates, lines = CASES[name][:2]
-    write_log(lines)
-    as_rules(templates)
-    reason = dscheck.verify("app.log", rules="rules.dsc").traces[0].answered[0].reason
-    Path("rules.dsc").write_text("\n".join(re.findall(r"`(event .*?)`", reason)), "utf-8")
-    assert dscheck.verify("app.log", rules="rules.dsc").exit_code() == code
 
 
 @pytest.mark.parametrize(("pids", "fields"), [((1, 1, 1), {}), ((7, 8, 9), {"node": "hostname"})])

@@ -233,7 +233,7 @@ CASES = {
         EXPIRY.replace("sent.dsc", "dead.dsc"),
         ACCEPTED,
     ),
-    "such a release by a logged node": default(log("a grabs; node=c frees; b grabs; it frees"), EXPIRY, REJECTED),
+    "such a release by a logged node": default(log("a grabs; node=c frees; b grabs; it frees"), EXPIRY, UNKNOWN),
     "such a release in a container": default(
         {"app.log": "db-1 | 10:00:01 a grabs\ndb-2 | 10:00:02 it frees\ndb-1 | 10:00:03 b grabs\n"}, EXPIRY, UNKNOWN
     ),

@@ -14,20 +14,22 @@ class Origin(NamedTuple):
     """Where a translated event comes from.
 
     Attributes:
-        declared: the text of each field after `as`. Empty if there is none, or if one could not be filled.
+        declared: the text of each field after `as`, or None for an optional one that the line lacks. Empty if there is
+            no `as`, or if a field could not be filled.
         logged: the fields of the record. In a long log, they may be only those that a rule reads.
         listed_clock: a vector clock that is a list. Only the whole run shows whose entries these are.
     """
 
     match: Match
-    declared: tuple[str, ...]
+    declared: tuple[str | None, ...]
     logged: Mapping[str, Any]
     listed_clock: Sequence[int] | None
 
     @property
     def declared_by_key(self) -> dict[str, str]:
         """The `declared` texts with their keys."""
-        return {field.key: text for field, text in zip(self.match.template.fields, self.declared, strict=False)}
+        pairs = zip(self.match.template.fields, self.declared, strict=False)
+        return {field.key: text for field, text in pairs if text is not None}
 
     @property
     def rest(self) -> str:

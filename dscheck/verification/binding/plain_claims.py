@@ -31,7 +31,7 @@ def with_plain_claims(trace: Trace) -> Trace:
     trace = replace(trace, events=packed(trace.events).with_each_row(partial(_as_claim, names_locks=has_named_locks)))
     events = packed(trace.events)
     if has_named_locks and events.marks("holds").any():
-        trace = _without_idle_steps(_with_named_releases(trace))
+        trace = _without_idle_steps(with_named_holds(trace))
     if is_plain(trace.header, "leaders") and events.marks("term").any():
         trace = with_facts(_with_claimed_terms(trace), Fact.HEARSAY)
     return trace
@@ -40,8 +40,6 @@ def with_plain_claims(trace: Trace) -> Trace:
 def _as_claim(row: SharedFields, *, names_locks: bool) -> SharedFields:
     if names_locks and row.holds is None and row.lock is not None:
         row = row._replace(lock=None)
-    if names_locks and row.holds and row.lock is None:
-        row = row._replace(lock=_ONLY_LOCK)
     if (
         row.function is not None and row.holds is not None
     ):  # A row with the times of entry and exit is read as an operation.
@@ -57,12 +55,13 @@ def _in_program_order(trace: Trace, chosen: Marks) -> Numbers:
     return order[chosen[order]]
 
 
-def _with_named_releases(trace: Trace) -> Trace:
-    """Let a release without a name, or a crash, end the latest hold of its node."""
+def with_named_holds(trace: Trace) -> Trace:
+    """Give the acquires without a name one lock. Let such a release, or a crash, end the latest hold of its node."""
     events = packed(trace.events)
-    is_unnamed = events.marks("holds") & ~events.marks("lock")
-    if not is_unnamed.any():
+    if not (events.marks("holds") & ~events.marks("lock")).any():
         return trace
+    events = events.with_each_row(lambda row: row._replace(lock=_ONLY_LOCK) if row.holds and row.lock is None else row)
+    is_unnamed = events.marks("holds") & ~events.marks("lock")
     names = [name for name in events.distinct("lock") if name is not None] or [_ONLY_LOCK]
     choices = is_unnamed.astype(np.int64)
     if len(names) > 1:

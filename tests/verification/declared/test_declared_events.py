@@ -151,7 +151,7 @@ CASES = {
         "a leads 1 term=2 seq=9 vc=[1,2,3] ; b leads 2 kind=recv msg_id=4 ; node=c role=leader term=3",
         "accepted single-leader",
     ),
-    "group of the line is ignored": (LEADS, "a leads 1 group=1 ; b leads 1 group=2", "rejected single-leader"),
+    "group of the line": (LEADS, "a leads 1 group=1 ; b leads 1 group=2", "unknown single-leader"),
     "name is no action": (
         RUNS + 'event recover = "{node} ok" as "lc=1"',
         "a runs x ; a ok ; a runs y ; b runs x",

@@ -53,8 +53,9 @@ def recognize_clocks(
     is_asked = not set(_OF_MESSAGES).isdisjoint(survey.stated.checks)
     guessed: list[Column] = []
     if messages is not None and has_messages and not is_strong:
-        vectors = [column for column in survey.candidates("clock") if _holds_vectors(column)]
-        scalars = [column for column in survey.candidates("clock") if _holds_counts(column)]
+        clocks = survey.candidates("clock")
+        vectors = [] if "vc" in survey.stated.fields else list(filter(_holds_vectors, clocks))
+        scalars = [] if "lc" in survey.stated.fields else list(filter(_holds_counts, clocks))
         is_strong = bool(vectors) or (bool(scalars) and _counts_steps(scalars, messages, nodes, survey))
         if not (vectors or scalars):
             scalars = guessed = _ticks_at(survey, messages.rows())
@@ -194,7 +195,7 @@ def _counts_steps(columns: list[Column], messages: Events, nodes: dict[int, str]
 
 def _ticks_at(survey: Survey, rows: list[int]) -> list[Column]:
     """Return a `timestamp` of small integers, which may be a Lamport clock."""
-    if "ts" in survey.stated.fields:
+    if "ts" in survey.stated.fields or "lc" in survey.stated.fields:
         return []
     times = (column for column in survey.candidates("ts") if plain_name(column.key) in _LAMPORT_TIMES)
     return [column for column in times if column.covers(rows) and counts_ticks(column)][:1]

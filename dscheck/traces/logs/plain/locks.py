@@ -215,12 +215,8 @@ def _is_status_code(key: str) -> bool:
 
 
 def is_failure(column: Column, row: int) -> bool:
-    """Return whether a column says that the attempt in a record has failed."""
-    return says_failure(column.key, column.values.get(row))
-
-
-def says_failure(key: str, value: object) -> bool:
-    """Return whether a value of a key for the outcome means a failure. Under `status`, 0 may well be a success."""
+    """Return whether a column says that the attempt in a record has failed. Under `status`, 0 may be a success."""
+    key, value = column.key, column.values.get(row)
     if value is not None and plain_name(key) in ("error", "err"):
         return plain_name(str(value)) not in _NO_ERROR
     if type(value) is int and _is_status_code(key):

@@ -1,5 +1,6 @@
 """The keys and the event names of an input, as columns over a sample of its records."""
 
+import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
@@ -8,6 +9,7 @@ from dscheck.base.record import record
 from dscheck.base.wording import hint, listed
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
+from dscheck.traces.events.stated_meanings import stated_key
 from dscheck.traces.logs.meaning.mapping.expressions import ABSENT, NULL, Dropped, MappingLine, Text, expression
 from dscheck.traces.logs.meaning.vocabulary import (
     MESSAGE_IDS,
@@ -167,6 +169,9 @@ class Survey:
         return f"the keys are {listed(self.keys, MAX_LISTED)}" if self.keys else "its lines have no keys"
 
     def _column_of(self, field: str, source: str) -> Column:
+        """Return the values of a source. In that of a captured field, the name of the field stands for the capture."""
+        if stated_key(field) in self.columns and field not in self.columns:
+            source = re.sub(rf'(?<![\w."]){field}(?![\w."])', stated_key(field), source)
         if source in self.columns:
             return self.columns[source]
         place = Place(self.records[0].place.file, 0)

@@ -223,7 +223,7 @@ class WordMatcher(WordFinder):
         if sentence.repeated and record[EVENT] == NAMES[Meaning.LEADER]:
             fields = with_higher_term(sentence)
         wanted = self._wanted[word.text]
-        kept = _kept_keys(tuple(fields), word.template.text, word.names, wanted)
+        kept = kept_keys(tuple(fields), word.template.text, word.names, wanted)
         for key in kept:
             if fields[key] != message or key in self._kept:
                 record[key] = fields[key]
@@ -390,7 +390,7 @@ def is_recognized(line: Line) -> bool:
 
 
 @lru_cache(maxsize=1024)
-def _kept_keys(keys: tuple[str, ...], template: str, captures: tuple[str, ...], kept: frozenset[str]) -> list[str]:
+def kept_keys(keys: tuple[str, ...], template: str, captures: tuple[str, ...], kept: frozenset[str]) -> list[str]:
     """Return the keys of a record that do not compete with what a template states, or that must be `kept`."""
     fields = [*captures, *(["clock"] if set(CLOCK_CAPTURES).intersection(captures) else [])]
 
@@ -407,8 +407,8 @@ def _kept_keys(keys: tuple[str, ...], template: str, captures: tuple[str, ...], 
 
 @lru_cache(maxsize=1024)
 def _replaced_keys(keys: tuple[str, ...], template: str, captures: tuple[str, ...], kept: frozenset[str]) -> list[str]:
-    """Return the keys of a node that are neither among the `_kept_keys` nor part of the template."""
-    others = (key for key in keys if key not in _kept_keys(keys, template, captures, kept) and key != "node")
+    """Return the keys of a node that are neither among the `kept_keys` nor part of the template."""
+    others = (key for key in keys if key not in kept_keys(keys, template, captures, kept) and key != "node")
     return [key for key in others if rank_of_key(key, "node") is not None and f"{key}=" not in template]
 
 

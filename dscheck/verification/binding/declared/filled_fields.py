@@ -51,19 +51,20 @@ class FilledFields:
                 self._holes[name] = [match.texts[at] for match in matches]
         self.unfilled = {hole for hole, values in self._holes.items() if values.count(None) == self._size}
         self.problems: dict[int, str] = {}
-        self._texts: dict[str, Sequence[str]] = {}
+        self._texts: dict[str, Sequence[str | None]] = {}
         # The check of an action such as `@decide` parses its captures, so that an index may be a name.
         row = BY_ACTION.get(action_of(template, {}) or "")
         self._unparsed = row.values if row else ()
-        self._values: dict[str, dict[str, Any]] = {}  # by key and text
+        self._values: dict[str, dict[str | None, Any]] = {}  # by key and text
         for field in template.fields:
-            texts = self._filled(field)
-            is_compound = field.key == "term" and all(isinstance(term_in(text), str) for text in set(texts))
+            texts = self._filled(field) if template.optional_holes.isdisjoint(field.holes) else self._if_logged(field)
+            terms = set(texts) if field.key == "term" else ()
+            is_compound = {type(term_in(text)) for text in terms if text is not None} == {str}
             key = COMPOUND_TERM if is_compound else field.key
             self._texts[key] = texts
             self._values[key] = self._converted(key)
         for at, text in enumerate(self._texts.get("ts", ())):
-            if times[at] is None:
+            if text is not None and times[at] is None:
                 self.problems.setdefault(at, f"gives `ts` {shortened(text)}, not a time")
 
     def _filled(self, field: DeclaredField) -> Sequence[str]:
@@ -75,6 +76,11 @@ class FilledFields:
                 parts.append([part] * self._size)
         return parts[0] if len(parts) == 1 else list(map("".join, zip(*parts, strict=True)))
 
+    def _if_logged(self, field: DeclaredField) -> list[str | None]:
+        """Fill a field that has optional holes, except in the matches that lack one of its values."""
+        rows = zip(*(self._holes[hole] for hole in field.holes), strict=True)
+        return [None if None in row else field.filled(dict(zip(field.holes, row, strict=True))) for row in rows]
+
     def _values_of_hole(self, hole: str) -> Sequence[str]:
         values = self._holes[hole]
         if None not in values:
@@ -84,27 +90,27 @@ class FilledFields:
                 self.problems.setdefault(at, f"has no value for `{{{hole}}}`")
         return [value or "" for value in values]
 
-    def _converted(self, key: str) -> dict[str, Any]:
+    def _converted(self, key: str) -> dict[str | None, Any]:
         if key in self._unparsed:
             return {text: text for text in self._texts[key]}
         values = {}
-        invalid = {}
+        invalid: dict[str | None, str] = {}
         for text in set(self._texts[key]):
             try:
-                values[text] = None if is_placeholder(key, text) else value_of(key, text)
+                values[text] = None if text is None or is_placeholder(key, text) else value_of(key, text)
             except ValueError as expected:
-                invalid[text] = f"gives `{key}` {shortened(text)}, not {expected}"
+                invalid[text] = f"gives `{key}` {shortened(str(text))}, not {expected}"
         if invalid:
             for at, text in enumerate(self._texts[key]):
                 if text in invalid:
                     self.problems.setdefault(at, invalid[text])
         return values
 
-    def texts(self) -> Iterable[tuple[str, ...]]:
+    def texts(self) -> Iterable[tuple[str | None, ...]]:
         """Return the text of each field of each match. Equal ones share a tuple."""
         if not self._texts:
             return repeat((), self._size)
-        shared: dict[tuple[str, ...], tuple[str, ...]] = {}
+        shared: dict[tuple[str | None, ...], tuple[str | None, ...]] = {}
         rows = list(zip(*self._texts.values(), strict=True))
         return map(shared.setdefault, rows, rows)
 

@@ -23,7 +23,8 @@ def set_rule_fields(events: PackedEvents, origins: Sequence[Origin]) -> None:
     """
     alike = defaultdict(list)
     for at, (match, declared, logged, _) in enumerate(origins):
-        alike[id(match.template), bool(declared), *logged].append(at)
+        lacking = tuple(text is None for text in declared) if match.template.optional_holes else ()
+        alike[id(match.template), bool(declared), lacking, *logged].append(at)
     for positions in alike.values():
         columns = _columns([origins[at] for at in positions])
         if not columns:
@@ -41,8 +42,9 @@ def _columns(origins: Sequence[Origin]) -> dict[str, list[Any]]:
     """Return the fields of some events that have one template and the same keys."""
     first = origins[0]
     columns = {name: [origin.logged[name] for origin in origins] for name in first.logged}
-    for at, key in enumerate(first.declared_by_key):
-        columns[key] = [origin.declared[at] for origin in origins]
+    for at, text in enumerate(first.declared):
+        if text is not None:
+            columns[first.match.template.fields[at].key] = [origin.declared[at] for origin in origins]
     for at, name in enumerate(first.match.template.exact.groupindex):
         columns[name] = [origin.match.texts[at] for origin in origins]
     return {name: values for name, values in columns.items() if name not in (MATCH, REST, "node", "ts")}

@@ -58,9 +58,14 @@ class Translator:
             return tuple(map(self._translated, self._reader.read(paths, form, options)))
 
     def require_filled_holes(self) -> None:
-        """Raise `TraceError` if a template has matched, and none of its lines has had a value for some hole."""
-        for template in self._rules.templates:
-            if holes := self._unfilled.get(template.line):
+        """Raise `TraceError` if a template has matched, and none of its lines has had a value for some hole.
+
+        An optional hole needs a value only in the lines of some template.
+        """
+        matched = [template for template in self._rules.templates if template.line in self._unfilled]
+        filled = {hole for one in matched for hole in one.holes if hole not in self._unfilled[one.line]}
+        for template in matched:
+            if holes := self._unfilled[template.line] - (template.optional_holes & filled):
                 hole = min(holes)
                 captures = list(template.exact.groupindex)
                 message = f"{INVALID_FIELD} neither the template of `{template.event}` nor its lines fill `{{{hole}}}`"

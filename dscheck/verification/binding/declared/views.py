@@ -29,6 +29,7 @@ from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.traces.wording.facts import with_facts
 from dscheck.verification.binding.declared.rule_fields import set_rule_fields
 from dscheck.verification.binding.own_meanings import renumber
+from dscheck.verification.binding.plain_claims import with_named_holds
 
 _MAX_LISTED = 10
 
@@ -169,7 +170,7 @@ class DeclaredRun:
             renumber(events)
         if events.with_other_fields([ENTRY]).any():
             trace = replace(trace, header=header_with_field(trace.header, REPLICATED_LOG, True))
-        return trace
+        return with_named_holds(trace) if any(template.optional_holes for template in self._templates) else trace
 
     def for_rules(self) -> Trace:
         """Return all matches of the rule file's own events, under their names."""

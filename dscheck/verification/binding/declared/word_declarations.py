@@ -7,6 +7,7 @@ The word gives the field of its meaning, and one for each capture. `term` is add
 """
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
@@ -24,10 +25,11 @@ from dscheck.traces.events.stated_meanings import (
     LEADER,
     MEANINGS,
     RECOVERY,
+    RECV,
     StatedMeaning,
 )
 from dscheck.traces.events.stated_values import with_following_unit
-from dscheck.traces.logs.meaning.vocabulary import plain_name, rank_of_key, unit_of_key
+from dscheck.traces.logs.meaning.vocabulary import KEYS, plain_name, rank_of_key, unit_of_key
 from dscheck.traces.logs.sentences.lines import Sample
 from dscheck.traces.logs.sentences.words import OPTIONAL, BadWord, Word, meaning_named, word_of
 
@@ -39,6 +41,8 @@ _CAPTURES = frozenset({"role", *(name for row in MEANINGS.values() for name in r
 # A key `permits` may be the number that is left, and `leader` that of another election.
 _ONLY_IF_CAPTURED = ("permits", "leader")
 _OF_WHOLE_HOLDS = ("lock", "group")
+_SIDES = ("to", "from")
+_RECEIVED_ID = "recv_msg"  # It replaces the `msg` of the receives.
 _TERM_OF_SOURCE = re.compile(r'\s*(?:"(?P<text>[^"]*)"|(?P<key>[\w.-]+))\s*')
 _NO_SPAN = Span(0, 0)
 
@@ -120,31 +124,40 @@ def declared(word: Word, line: int, lock: str = ONLY_LOCK) -> Template:
 
 
 def with_logged_keys(templates: Sequence[Template], sample: Sample) -> list[Template]:
-    """Let each word read the keys that all its lines have, and that are named like captures of its meaning."""
-    keys = {template: common_keys(template, sample) for template in templates if template.fields}
-    added = {template: dict(logged_fields(template, keys[template] or ())) for template in keys if template.option}
-    for scope in _OF_WHOLE_HOLDS:  # A release without the name would end no hold.
-        own = (one for one in keys if keys[one] is not None and any(row.scope == scope for row in meanings_of(one)))
-        lacking = {one for one in own if scope not in added.get(one, ()) and len(fields_of(one).get(scope, ())) < 2}
-        topics = {row.field[0] for one in lacking for row in meanings_of(one)}
-        for template, values in added.items():
-            if not topics.isdisjoint(row.field[0] for row in meanings_of(template)):
-                values.pop(scope, None)
-    return [with_fields(one, fields_of(one) | added[one]) if added.get(one) else one for one in templates]
+    """Let each word read the keys of its lines that are named like captures of its meaning."""
+    keys = {template: _keys_of(template, sample) for template in templates}
+    added = {one: dict(_logged_fields(one, keys[one] or ())) for one in templates if one.option}
+    for scope in _OF_WHOLE_HOLDS:  # All lines of a hold read its name, or none does.
+        for topic in {row.field[0] for row in MEANINGS.values() if row.scope == scope}:
+            own = [one for one in templates if any(row.field[0] == topic for row in meanings_of(one))]
+            unnamed = [one for one in own if len(fields_of(one).get(scope, ())) < 2]
+            names = [added[one].pop(scope) for one in unnamed if scope in added.get(one, ())]
+            if names and all(one.option for one in unnamed if keys[one] is not None):
+                for one in filter(added.__contains__, unnamed):
+                    added[one][scope] = names[0]
+    return [_with_optional_fields(one, added[one]) if added.get(one) else one for one in templates]
 
 
-def common_keys(template: Template, sample: Sample) -> list[str] | None:
-    """Return the keys that all sampled lines of a template have, or None if it has no line."""
+def _with_optional_fields(template: Template, values: Mapping[str, Parts]) -> Template:
+    """Add some fields. A line that has no key for one of their holes lacks that field."""
+    holes = {hole for parts in values.values() for hole in parts[1::2]} - {"node", *template.exact.groupindex}
+    template = replace(template, optional_holes=template.optional_holes | holes)
+    return with_fields(template, fields_of(template) | dict(values))
+
+
+def _keys_of(template: Template, sample: Sample) -> list[str] | None:
+    """Return the keys in the sampled lines of a template, the most frequent first, or None if it has no line."""
     sentences = (member.sentence for member in sample.sentences)
     own = [
         one
         for one in sentences
         if any(template.exact.search(text) and not template.is_taken(text) for text in one.texts)
     ]
-    return [key for key in own[0].fields if all(one.fields.get(key) is not None for one in own)] if own else None
+    counts = Counter(key for one in own for key, value in one.fields.items() if value is not None)
+    return [key for key, _ in counts.most_common()] if own else None
 
 
-def logged_fields(template: Template, keys: Sequence[str]) -> Iterator[tuple[str, Parts]]:
+def _logged_fields(template: Template, keys: Sequence[str]) -> Iterator[tuple[str, Parts]]:
     """Yield the fields that some keys of its lines certainly supply, and that a template does not capture."""
     fields = fields_of(template)
     rows = (row for row in meanings_of(template) if row is not RECOVERY)  # Its index would withdraw decisions.
@@ -169,29 +182,34 @@ def with_stated_fields(templates: Sequence[Template], sources: Mapping[str, str]
         WrongQuestion: no declaration has a field, or its source is no key, text, or sum of those.
     """
     changed = list(templates)
-    for name, source in sources.items():
-        if (name, source.strip()) == ("success", "null"):  # It is no field, and only rules out a failure.
-            continue
-        key = FIELDS_OF_CAPTURES.get(name, name)
+    for name, source in sorted(sources.items(), key=lambda pair: pair[0] == _RECEIVED_ID):
+        key = "msg" if name == _RECEIVED_ID else FIELDS_OF_CAPTURES.get(name, name)
+        is_null = source.strip() == "null"
         positions = [at for at, template in enumerate(templates) if _has_field(template, name, key)]
-        if not positions:
+        if not (positions or (is_null and name in KEYS)):  # `ttl=null` only rules out a reading.
             raise WrongQuestion(f"--field {name}: no declared event has that field", "write it after `as`, or omit it")
         for at in positions:
             values = fields_of(changed[at])
-            if source.strip() != "null":
-                values[key] = _parts_of(name, source, values.get(key, ()))
-            elif key == "lock" and "hold" in values:
-                values[key] = (ONLY_LOCK,)
+            if is_null:
+                others = {other: parts for other, parts in values.items() if other != key}
+                is_of_hold = key == "lock" and "hold" in values
+                changed[at] = with_fields(changed[at], values | {key: (ONLY_LOCK,)} if is_of_hold else others)
+                continue
+            stated = {key: _parts_of(name, source, values.get(key, ()))}
+            if name in OF_EVERY_EVENT:
+                changed[at] = with_fields(changed[at], values | stated)
             else:
-                values.pop(key, None)
-            changed[at] = with_fields(changed[at], values)
+                changed[at] = _with_optional_fields(changed[at], stated)
     return changed
 
 
 def _has_field(template: Template, name: str, key: str) -> bool:
     if name in OF_EVERY_EVENT:
         return bool(template.fields)
-    return key in fields_of(template) or any(name in row.captures for row in meanings_of(template))
+    if name == _RECEIVED_ID:
+        return RECV in meanings_of(template)
+    rows = meanings_of(template)
+    return any(name in row.captures for row in rows) or (key in fields_of(template) and name not in _SIDES)
 
 
 def _parts_of(name: str, source: str, present: Parts) -> Parts:

@@ -100,6 +100,14 @@ class Binding:
         self.containers = containers
         self._first_records = first_records
 
+    @classmethod
+    def of_records(cls, records: list[Record], options: VerifyOptions) -> Binding:
+        """Return a binding that reads no file, and takes some records for all there are."""
+        binding = cls({record.place.file: "log" for record in records}, options)
+        binding.sample = records
+        binding.has_all_records = True
+        return binding
+
     @cached_property
     def sample(self) -> list[Record]:
         """The first records of each file, and a record of each further shape.

@@ -10,7 +10,7 @@ Likewise `command` may be the entry, and `accepted=false` may say that a write w
 from collections import Counter
 
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.events.stated_meanings import APPLY, stated_key
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, APPLY, stated_key
 from dscheck.traces.events.stated_values import REFUSAL, text_of
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.logs.meaning.snapshot_labels import rank_of_label
@@ -67,20 +67,22 @@ def entry_without_action(topic: Topic, binding: Binding, _: TraceFinding) -> Alt
 
 def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """Try each varying key that is named like a command, or like a part of one, as the entry."""
-    read = topic.sources["entry"]
-    is_captured = any(column.key == stated_key("entry") for column in read)
+    read = [column.source.replace(stated_key("entry"), "entry") for column in topic.sources["entry"]]
     stated = binding.options.fields.get("entry", "")
-    if is_captured or stated in ("entry", "null"):
+    if stated in ("entry", "null"):
         return
-    keys = [key for key in varying_keys(binding.recognition, ()) if _may_hold_entry(key)]
+    # The check itself compares the pairs within an entry, and those that follow it in its sentence.
+    columns = (*topic.sources["entry"], *topic.sources[AFTER_ENTRY])
+    compared = " ".join(text for column in columns for text in column.names_at(topic.rows))
+    keys = [key for key in varying_keys(binding.recognition, ()) if _may_hold_entry(key) and f"{key}=" not in compared]
     if _is_digest(stated):  # It covers the command, whereas `cmd` may be just `SET`. But it need not cover the state.
         keys = [key for key in keys if _is_digest(key) and not _is_constant_at_each_node(key, topic, binding)]
     for key in keys[:_MAX_ENTRY_KEYS]:
         suggestion = Suggestion(f"`{key}` is the entry", fields={"entry": key})
         problem = f"The nodes differ in `{key}`, which is not compared."
         if read:
-            remedy = f"If it belongs to the entry, pass --field 'entry={read[0].source} + \" \" + {key}'."
-            if read[0].source == "entry":
+            remedy = f"If it belongs to the entry, pass --field 'entry={read[0]} + \" \" + {key}'."
+            if read[0] == "entry":
                 remedy += " If not, pass --field entry=entry."
             yield checked(problem, suggestion, remedy, name=DoubtName.UNCOMPARED_KEY)
         else:

@@ -1,13 +1,15 @@
 """Weighs the findings of a rule file with `as`, like those of `--word`, against what its templates skip."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property, partial
+from itertools import compress
 
 from dscheck.base.progress import quiet
 from dscheck.host.terminal import shell_command
 from dscheck.language.rules.templates import Template
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Place
@@ -30,6 +32,7 @@ from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.declared.word_declarations import fields_of, with_stated_fields
+from dscheck.verification.binding.plain.alternatives import remedy_of
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.binding.rule_runs import RuleRun
 from dscheck.verification.settling.pass_context import PassContext, Run
@@ -41,7 +44,7 @@ from dscheck.verification.settling.templates.declared_words import (
 )
 from dscheck.verification.settling.templates.shadows import matches
 from dscheck.verification.settling.templates.skipped_values import SkippedValues
-from dscheck.verification.settling.templates.unread_pairs import UnreadPairs
+from dscheck.verification.settling.templates.unread_pairs import DeclaredLine, UnreadPairs
 from dscheck.verification.settling.templates.weighing import (
     WEIGHED_CHECKS,
     TemplateReading,
@@ -49,6 +52,8 @@ from dscheck.verification.settling.templates.weighing import (
     finding_under,
     with_only_holder,
 )
+
+_NEAR = 12  # lines of a node that are searched for pairs from a cited one on
 
 
 def with_skipped_text_weighed(result: TraceResult, run: Run, rules: RuleRun) -> TraceResult:
@@ -61,8 +66,10 @@ def with_skipped_text_weighed(result: TraceResult, run: Run, rules: RuleRun) -> 
         if not (reading.words and reading.sample.sentences):
             return result
         settled = Weighing(reading.summary()).settled(result, reading.skipped_values(result.findings))
+        pairs = reading.unread_pairs(result.findings)
         findings = tuple(
-            reading.completed(reading.with_pairs_weighed(finding, result), statement) for finding, statement in settled
+            reading.completed(reading.with_pairs_weighed(finding, result, pairs), statement)
+            for finding, statement in settled
         )
     return replace(result, findings=findings)
 
@@ -89,7 +96,8 @@ class _DeclaredReading:
         self.words = [one.word for one in self._declared]
         trace = with_dated_subjects(run.trace)
         self._events = packed(trace.events)
-        self._codes = self._codes_of_words([origin.match.template for origin in origins_of(trace)])
+        self._origins = origins_of(trace)
+        self._codes = self._codes_of_words([origin.match.template for origin in self._origins])
         self._texts: dict[str, dict[int, str]] = {}  # the lines of the files that were read again
 
     def _codes_of_words(self, templates: Sequence[Template]) -> Numbers:
@@ -117,10 +125,8 @@ class _DeclaredReading:
 
     @cached_property
     def _sampled_declarations(self) -> dict[Place, DeclaredWord]:
-        return self._declarations_at([member.sentence.line for member in self.sample.sentences])
-
-    def _declarations_at(self, lines: Sequence[int]) -> dict[Place, DeclaredWord]:
-        """Return the declaration of each event with one of some line numbers. The first of a line wins."""
+        """The declaration of each sampled line that has an event. The first of a line wins."""
+        lines = [member.sentence.line for member in self.sample.sentences]
         positions = np.flatnonzero(np.isin(self._events.lines(), lines) & (self._codes >= 0))
         positions = positions[np.argsort(-self._codes[positions], kind="stable")]
         declarations = CodedColumn(self._codes[positions], self._declared).values()
@@ -131,17 +137,43 @@ class _DeclaredReading:
             return declared.word
         return next((one for one in self._ignored if matches(one, member)), None)
 
-    def _declared_line(self, place: Place) -> tuple[DeclaredWord, Sentence] | None:
-        declarations = self._sampled_declarations if place in self._sentences else self._declarations_at([place.line])
-        return (declarations[place], self._sentence_at(place)) if place in declarations else None
+    def unread_pairs(self, findings: Sequence[TraceFinding]) -> UnreadPairs:
+        """Return the pairs of the sampled lines, of the cited ones, and of those that follow at their nodes."""
+        is_read = (self._codes >= 0) & ~self._of_meanings({Meaning.IGNORE})
+        nodes = self._events.nodes()[1]
+        positions = set(self._positions_at(self._sentences, is_read))
+        cited = {witness.place for one in findings if one.check in self._checks for witness in one.core}
+        for at in self._positions_at(cited - self._sentences.keys(), is_read):
+            positions.update((at + np.flatnonzero(is_read[at:] & (nodes[at:] == nodes[at]))[:_NEAR]).tolist())
+        lines = []
+        for at, event in zip(sorted(positions), self._events.events_at(sorted(positions)), strict=True):
+            meaning, sentence = self.words[self._codes[at]].meaning, self._sentence_at(event.place)
+            has_time = event.time is not None
+            lines.append(DeclaredLine(event.place, event.node, meaning, has_time, self._origins[at], sentence))
+        options = replace(self._run.context.options, checks=self._checks)
+        return UnreadPairs(lines, options, names_locks=self._names_locks)
 
-    @cached_property
-    def _pairs(self) -> UnreadPairs:
-        return UnreadPairs(self._declared, self.sample, self._run.context.options.fields, self._declared_line)
+    def _positions_at(self, places: Collection[Place], is_read: Marks) -> list[int]:
+        positions = np.flatnonzero(is_read & np.isin(self._events.lines(), [place.line for place in places]))
+        return list(compress(positions.tolist(), map(places.__contains__, self._events.places_at(positions))))
 
-    def with_pairs_weighed(self, finding: TraceFinding, result: TraceResult) -> TraceFinding:
+    def with_pairs_weighed(self, finding: TraceFinding, result: TraceResult, pairs: UnreadPairs) -> TraceFinding:
         """Withhold a verdict of a run that depends on a pair which no declaration reads."""
-        return settle(finding, self._pairs.guesses(), partial(finding_under, self._results_of, result, finding)).finding
+        if finding.check not in self._checks or finding.outcome not in VERDICTS:
+            return finding
+        check = partial(finding_under, self._results_with, result, finding)
+        finding, statement = settle(finding, pairs.guesses(finding.check), check)
+        if statement is None or not statement.fields or (advice := remedy_of(statement)) in finding.reason:
+            return finding
+        return _with_advice(finding, advice)
+
+    def _results_with(self, other: Suggestion) -> list[TraceResult]:
+        """Verify the run with the further options of a suggestion."""
+        try:
+            templates = with_stated_fields(self._rules.rules.templates, other.fields)
+        except WrongQuestion as error:
+            raise TraceError(Place(self._run.file, 0), str(error)) from None
+        return self._results_of(templates, other.lease)
 
     def summary(self) -> TemplateReading:
         """Return what `Weighing` needs."""
@@ -249,7 +281,7 @@ class _DeclaredReading:
         except BadWord as error:
             raise TraceError(Place(self._run.file, 0), str(error)) from None
 
-    def _results_of(self, templates: Sequence[Template]) -> list[TraceResult]:
+    def _results_of(self, templates: Sequence[Template], lease: str | None = None) -> list[TraceResult]:
         run = self._run
         context = run.context
         rules = replace(self._rules.rules, templates=tuple(templates), rules={})
@@ -257,6 +289,7 @@ class _DeclaredReading:
             raise TraceError(Place(run.file, 0), "only some lines of a hold would name its lock")
         timeout = context.supervisor.limits.remaining().timeout
         options = replace(context.options, checks=self._checks, context=0, timeout=timeout, drawn_from=None)
+        options = replace(options, lease=lease or options.lease)
         files = run.trace.files or (run.file,)
         rule_run = RuleRun(rules, self._rules.given, self._rules.sample)
         again = PassContext(files, options, quiet, rule_run)
@@ -277,7 +310,7 @@ class _DeclaredReading:
         if finding.check == LEADERS and finding.outcome is TraceOutcome.ACCEPTED and is_worded:
             return with_only_holder(finding, self.nodes_with({Meaning.LEADER}))
         if statement and finding.outcome is TraceOutcome.UNKNOWN and (advice := self._stating(statement)):
-            return replace(finding, reason=f"{finding.reason}\n{advice}", remedy=f"{finding.remedy}\n{advice}")
+            return _with_advice(finding, advice)
         return finding
 
     def _stating(self, other: Suggestion) -> str:
@@ -297,6 +330,10 @@ class _DeclaredReading:
             steps.append("declare " + " and ".join(f"`{line}`" for line in lines))
         place = "" if present.issubset(other.words) else " instead of the present wording"
         return f"If {other.assumes}, {', and '.join(steps)}{place}." if steps else ""
+
+
+def _with_advice(finding: TraceFinding, advice: str) -> TraceFinding:
+    return replace(finding, reason=f"{finding.reason}\n{advice}", remedy=f"{finding.remedy}\n{advice}")
 
 
 def _has_named_and_fixed_locks(templates: Sequence[Template]) -> bool:

@@ -144,6 +144,7 @@ def _with_further_captures(word: Word, origin: DeclaredWord) -> Template:
     lost = set(old_names).difference(names, ["node"])
     template = template_of(model.event, _with_holes(word.text, iter(names)).strip(), model.line)
     template = replace(template, option=model.option and option_of(word.text, word.meaning), taken_by=model.taken_by)
+    template = replace(template, optional_holes=model.optional_holes)
     return with_fields(template, {key: parts for key, parts in fields.items() if lost.isdisjoint(parts[1::2])})
 
 

@@ -1,159 +1,182 @@
-"""The alternatives in which a pair beside a declared template is a field that its `as` omits.
+"""The alternatives in which a pair or a key beside a declared template means what it would in a plain trace.
 
-    P2 received m7 lamport=6        event got = "{node} received {id}" as "kind=recv msg={id}"
+    P2 received m7 clock=6          event got = "{node} received {id}" as "kind=recv msg={id}"
 
 A word would read that clock. A declaration states all its fields, so the pair only counts if it changes the verdict.
+The declared lines become the records of a plain trace, and recognition and its guesses say which keys may matter.
 """
 
-from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import cached_property
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property, partial
+from typing import Any, NamedTuple
 
-from dscheck.language.rules.templates import Template
-from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.events.event import INDEX, Place
-from dscheck.traces.events.stated_meanings import FIELDS_OF_CAPTURES, MEANINGS, StatedMeaning
+from dscheck.base.wording import listed
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
+from dscheck.traces.events.event import Place
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, FIELDS_OF_CAPTURES, MEANINGS, VALUE_CAPTURES
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
-from dscheck.traces.guesses import Alternative, Guess, GuessTopic
-from dscheck.traces.logs.meaning.vocabulary import SHARED_MODES, Meaning, rank_of_key
-from dscheck.traces.logs.plain.locks import says_failure
-from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
-from dscheck.traces.logs.sentences.lines import Sample, Sentence
-from dscheck.verification.binding.declared.word_declarations import (
-    Parts,
-    common_keys,
-    fields_of,
-    logged_fields,
-    with_fields,
-)
-from dscheck.verification.binding.plain.alternatives import remedy_of
+from dscheck.traces.guesses import Guess, GuessTopic
+from dscheck.traces.lifetimes.origins import Origin
+from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
+from dscheck.traces.logs.plain.locks import has_failed
+from dscheck.traces.logs.plain.records import record_of
+from dscheck.traces.logs.plain.survey import Column
+from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic
+from dscheck.traces.logs.sentences.lines import Sentence, typed_pair
+from dscheck.traces.logs.sentences.matching import EVENT, KEYS_OF_CAPTURES, NAMES, kept_keys
+from dscheck.traces.logs.syntax.service_logs.log_lines import FILE, LogRecord
+from dscheck.traces.options import VerifyOptions
+from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of, unchecked
+from dscheck.verification.binding.plain.binding import Binding
+from dscheck.verification.binding.plain.guesses import guesses_about
 from dscheck.verification.binding.plain.suggestions import Suggestion
-from dscheck.verification.binding.plain.unread_scopes import may_divide_events
-from dscheck.verification.settling.templates.declared_words import DeclaredWord, as_lines_of_file
 
-type _Alternatives = Iterator[Alternative[list[Template]]]
+_SIDES = {"to": Meaning.SEND, "from": Meaning.RECV}
+_FIELDS = frozenset(name for row in MEANINGS.values() for name in row.captures)
+_FIXED = ("ts", "lock", "group")
+_ONLY_SUCCESSES = "If so, let the template match only the lines of those that succeed."
 
-_CHECKS_OF_FIELDS = {"hold": LOCKS, "role": LEADERS, "kind": CLOCKS}
+
+class DeclaredLine(NamedTuple):
+    """A line that a declaration has matched, with what was read of its event."""
+
+    place: Place
+    node: str
+    meaning: Meaning
+    has_time: bool
+    origin: Origin
+    sentence: Sentence
 
 
 class UnreadPairs:
-    """The pairs that the declarations of a rule file leave unread. Each reading is a list of declarations.
+    """The pairs that the declarations of a rule file leave unread. Each reading is a set of further options.
 
     Args:
-        fields: those of `--field`, which state an answer.
-        line_at: returns the declaration and the sentence of the event at a place, if there is one.
+        lines: the first lines of a run, and those that its findings cite, in the order of its events.
+        options: their `fields` state an answer.
+        names_locks: `lock` is more than the one fixed name that an `as` must give.
     """
 
-    def __init__(
-        self,
-        declared: Sequence[DeclaredWord],
-        sample: Sample,
-        fields: Mapping[str, str],
-        line_at: Callable[[Place], tuple[DeclaredWord, Sentence] | None],
-    ) -> None:
-        self._declared = declared
-        self._sample = sample
-        self._stated = {FIELDS_OF_CAPTURES.get(name, name) for name in fields}
-        self._line_at = line_at
+    def __init__(self, lines: Sequence[DeclaredLine], options: VerifyOptions, *, names_locks: bool) -> None:
+        self._lines = lines
+        self._options = options
+        self._declared = [_declared_values(line, names_locks=names_locks) for line in lines]
+        self._pairs = list(map(_unread_pairs, lines, self._declared))
+        self._keys = {key for pairs in self._pairs for key in pairs if not key.startswith("@")}
 
-    def guesses(self) -> list[Guess[list[Template]]]:
-        """Return the guesses that the pairs mean nothing to the checks."""
-        kind = FindingKind.UNCLEAR_READING
-        return [
-            Guess(GuessTopic.EVENT, kind, self._further_fields),
-            Guess(GuessTopic.EVENT, kind, self._failures),
-            Guess(GuessTopic.EVENT, kind, self._shared_holds, [TraceOutcome.REJECTED]),
-        ]
-
-    def _further_fields(self, finding: TraceFinding) -> _Alternatives:
-        """Yield a reading for each key that is named like a field which the check reads."""
-        rows = {one.template: row for one in self._declared if _check_of(row := _row_of(one)) == finding.check}
-        having: defaultdict[tuple[str, Parts], list[Template]] = defaultdict(list)
-        for template, row in rows.items():
-            for field, parts in dict.fromkeys(self._unread_fields(template, row)):
-                having[field, parts].append(template)
-        with_lines = [template for template in rows if self._keys[template] is not None]
-        for (field, parts), templates in having.items():
-            if field == rows[templates[0]].scope and templates != with_lines:
-                continue  # A release without the name would end no hold.
-            changed = {one: with_fields(one, fields_of(one) | {field: parts}) for one in templates}
-            declarations = " and ".join(f"`{line}`" for line in as_lines_of_file(changed.values()))
-            capture = next(name for name in rows[templates[0]].captures if FIELDS_OF_CAPTURES.get(name, name) == field)
-            problem = f"The declarations do not read `{parts[1]}`, which may be the field `{field}`."
-            remedy = f"If it is, declare {declarations}. {remedy_of(Suggestion('not', fields={capture: 'null'}))}"
-            reading = [changed.get(template, template) for template in self._keys]
-            yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy), reading)
-
-    @cached_property
-    def _keys(self) -> dict[Template, list[str] | None]:
-        return {one.template: common_keys(one.template, self._sample) for one in self._declared}
-
-    @cached_property
-    def _texts(self) -> list[str]:
-        return [text for member in self._sample.sentences for text in member.sentence.texts]
-
-    def _unread_fields(self, template: Template, row: StatedMeaning) -> Iterator[tuple[str, Parts]]:
-        if template.option:  # It is a word, and has read its keys.
+    def guesses(self, check: str) -> Iterator[Guess[Suggestion]]:
+        """Yield the guesses that the pairs mean nothing to a check."""
+        if (topic := self._topic_of(check)) is None:
             return
-        keys = [key for key in self._keys[template] or () if not _is_read(key, template, self._texts)]
-        found = list(logged_fields(template, keys))
-        for field in filter(row.captures.__contains__, (row.scope, INDEX) if row.check else ()):
-            found += ((field, ("", key, "")) for key in keys if may_divide_events(key, field))
-        yield from (pair for pair in found if pair[0] not in {*fields_of(template), *self._stated})
+        yield Guess(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, partial(self._recognized, topic))
+        yield Guess(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, partial(self._failures, topic))
+        for guess in guesses_about(topic, self._binding):
+            yield guess._replace(alternatives=partial(_without_names_of_events, guess))
 
-    def _failures(self, finding: TraceFinding) -> _Alternatives:
+    def _topic_of(self, check: str) -> Topic | None:
+        try:
+            return self._binding.recognition.topic(check) if self._keys else None
+        except TraceError:  # A declaration may fill a field in a way that no plain trace does.
+            return None
+
+    @cached_property
+    def _binding(self) -> Binding:
+        records = []
+        for line, declared, pairs in zip(self._lines, self._declared, self._pairs, strict=True):
+            values = {KEYS_OF_CAPTURES.get(name, name): typed_pair(text) for name, text in declared.items()}
+            own = {EVENT: NAMES.get(line.meaning, line.meaning.value), "node": line.node, FILE: line.place.file}
+            own[AFTER_ENTRY] = line.origin.rest
+            records.append(record_of(line.place, LogRecord(pairs | values | own)))
+        present = {name for declared in self._declared for name in declared}
+        sources = {name: name if name in VALUE_CAPTURES else KEYS_OF_CAPTURES.get(name, name) for name in present}
+        stated = {name: sources.get(name, "null") for name in self._stated()}
+        reading = replace(self._options.reading, mapping=None)
+        options = replace(self._options, words={}, fields=stated | {"node": "node", "event": EVENT}, reading=reading)
+        return Binding.of_records(records, options)
+
+    def _stated(self) -> Iterator[str]:
+        """Yield the fields that no key may change: those of `--field`, a declared time, and fixed names."""
+        yield from self._options.fields
+        for line, declared in zip(self._lines, self._declared, strict=True):
+            fixed = (field.key for field in line.origin.match.template.fields if not field.holes)
+            yield from (name for name in ("ts", *fixed) if name in declared and name in _FIXED)
+
+    def _recognized(self, topic: Topic, finding: TraceFinding) -> Alternatives:
+        """Yield the reading that has the fields which a plain trace would get from the pairs."""
+        keys: dict[str, list[str]] = {}
+        for field, column in self._sources(topic):
+            if self._is_unread(column) and field not in self._options.fields:
+                keys.setdefault(field, []).append(column.source)
+        for choice in range(max(map(len, keys.values()), default=0)):  # The lines may have two names for a field.
+            fields = {field: sources[choice] for field, sources in keys.items() if choice < len(sources)}
+            claims = listed([f"`{source}` is the field `{field}`" for field, source in fields.items()], len(fields))
+            problem = f"The declarations do not read {listed([f'`{key}`' for key in fields.values()], len(fields))}."
+            otherwise = remedy_of(Suggestion("the declarations are complete", fields=dict.fromkeys(fields, "null")))
+            is_rejected = finding.outcome is TraceOutcome.REJECTED
+            yield checked(problem, Suggestion(claims, fields=fields), otherwise, must_decide=is_rejected)
+
+    def _sources(self, topic: Topic) -> Iterator[tuple[str, Column]]:
+        """Yield each field of `--field` with the columns from which the events of a topic get it."""
+        rows = topic.events.rows() if topic.events else topic.rows
+        for field, columns in topic.sources.items():
+            for column in (column for column in columns if column.names_at(rows)):
+                if field == "msg" and rank_of_key(column.key, "stamp") is not None:
+                    yield "stamp", column
+                elif field in _FIELDS:
+                    yield field, column
+        if topic.events and not any("msg" in declared for declared in self._declared):  # An id pairs by itself.
+            for side, meaning in _SIDES.items():
+                peers = (
+                    column for column in topic.sources.get("peer", ()) if rank_of_key(column.key, side) is not None
+                )
+                yield from ((side, column) for column in peers if column.names_at(topic.events.rows(meaning)))
+        time = self._binding.recognition.time
+        if time and topic.check in (LOCKS, LEADERS) and not any(line.has_time for line in self._lines):
+            yield "ts", time
+
+    def _is_unread(self, column: Column) -> bool:
+        return column.source in self._keys or column.source.partition(".")[0] in self._keys
+
+    def _failures(self, topic: Topic, finding: TraceFinding) -> Alternatives:
         """Yield a failed release against an acceptance, and a failed acquire against the rejection that cites it."""
-        if finding.check != LOCKS or "success" in self._stated:
-            return
-        if finding.outcome is TraceOutcome.ACCEPTED:
-            meaning, places = Meaning.RELEASE, [Place(one.file, one.sentence.line) for one in self._sample.sentences]
+        is_accepted = finding.outcome is TraceOutcome.ACCEPTED
+        meaning = Meaning.RELEASE if is_accepted else Meaning.ACQUIRE
+        cited = {witness.place for witness in finding.core}
+        for column in topic.sources.get("success", ()):
+            for row, line in enumerate(self._lines):
+                if line.meaning is meaning and (is_accepted or line.place in cited) and has_failed([column], row):
+                    problem = f"By `{column.source}`, the {meaning} at {line.place} may have failed."
+                    yield unchecked(problem, Suggestion("it has not", fields={"success": "null"}), _ONLY_SUCCESSES)
+
+
+def _declared_values(line: DeclaredLine, *, names_locks: bool) -> dict[str, str]:
+    """Return the fields of an event that a word could capture, under the names of those captures."""
+    texts = {"ts": line.origin.match.values.get("ts"), **line.origin.declared_by_key}
+    if not names_locks and line.meaning in (Meaning.ACQUIRE, Meaning.RELEASE):
+        texts.pop("lock", None)
+    names = ("ts", *CLOCK_FIELDS, *MEANINGS[line.meaning].captures)
+    return {name: text for name in names if (text := texts.get(FIELDS_OF_CAPTURES.get(name, name)))}
+
+
+def _unread_pairs(line: DeclaredLine, declared: Mapping[str, str]) -> dict[str, Any]:
+    """Return the pairs of a line that fill no field, compete with none, and are neither captured nor its message."""
+    match, sentence = line.origin.match, line.sentence
+    keys = kept_keys(tuple(sentence.fields), match.template.text, tuple(declared), frozenset())
+    captured = " ".join(filter(None, match.texts[:-1]))
+    return {
+        key: sentence.fields[key]
+        for key in keys
+        if key not in match.template.holes and f"{key}=" not in captured and sentence.fields[key] not in sentence.texts
+    }
+
+
+def _without_names_of_events(guess: Guess[Suggestion], finding: TraceFinding) -> Alternatives:
+    """Yield the alternatives of a guess. Their advice to give a name a meaning does not apply to a declaration."""
+    for one in guess.alternatives(finding):
+        if "--word" in one.evidence.remedy:
+            yield unchecked(one.evidence.problem, None, _ONLY_SUCCESSES)
         else:
-            meaning, places = Meaning.ACQUIRE, [witness.place for witness in finding.core]
-        for place, pairs in self._pairs_at(places, meaning, "success").items():
-            if key := next((key for key, value in pairs.items() if says_failure(key, value)), None):
-                problem = f"The declarations do not read `{key}`, by which the {meaning} at {place} may have failed."
-                otherwise = remedy_of(Suggestion("not", fields={"success": "null"}))
-                remedy = f"If it has, let the template match only the lines of a successful {meaning}. {otherwise}"
-                yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy, place))
-                return
-
-    def _shared_holds(self, finding: TraceFinding) -> _Alternatives:
-        """Yield the alternative in which both holds of an overlap are shared. A writer need not log any mode."""
-        if finding.check != LOCKS or "mode" in self._stated:
-            return
-        cited = self._pairs_at([witness.place for witness in finding.core], Meaning.ACQUIRE, "mode")
-        modes = [{str(value).lower() for value in pairs.values()} for pairs in cited.values()]
-        if len(modes) > 1 and not any(map(SHARED_MODES.isdisjoint, modes)):
-            place = next(iter(cited))
-            problem = f"The declarations do not read the mode at {place}, by which both holds may be shared."
-            otherwise = remedy_of(Suggestion("not", fields={"mode": "null"}))
-            remedy = f"If they are, declare such lines with `mode=read`. {otherwise}"
-            yield Alternative(Doubt(Cause.AMBIGUOUS, problem, remedy, place))
-
-    def _pairs_at(self, places: Sequence[Place], meaning: Meaning, field: str) -> dict[Place, dict[str, object]]:
-        """Return for each of some lines with a meaning its unread pairs that are named like a field."""
-        found = {}
-        for place in places:
-            if (line := self._line_at(place)) and line[0].word.meaning is meaning:
-                (_, template), sentence = line
-                keys = (key for key in sentence.fields if rank_of_key(key, field) is not None)
-                found[place] = {
-                    key: sentence.fields[key] for key in keys if not _is_read(key, template, sentence.texts)
-                }
-        return found
-
-
-def _row_of(declared: DeclaredWord) -> StatedMeaning:
-    return MEANINGS[declared.word.meaning]
-
-
-def _check_of(row: StatedMeaning) -> str | None:
-    return row.check or _CHECKS_OF_FIELDS.get(row.field[0])
-
-
-def _is_read(key: str, template: Template, texts: Sequence[str]) -> bool:
-    """Return whether a template names a key, or has its pair within a capture in the first text that it matches."""
-    match = next(filter(None, map(template.exact.search, texts)), None)
-    captures = filter(None, match.groupdict().values()) if match else ()
-    return key in template.holes or any(f"{key}=" in text for text in (template.text, *captures))
+            yield one._replace(statement=None) if one.statement and one.statement.words else one

@@ -1,0 +1,143 @@
+"""A key that a word would read or doubt decides no verdict unnoticed under `as`, or beside a rule file."""
+
+import json
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.cli.commands import run
+
+# Each template has its meaning as a word, and its fields after `as`.
+LOCK = {"{node} locks": ("acquire", "lock=L hold=true"), "{node} unlocks": ("release", "lock=L hold=false")}
+ROLES = {"{node} wins": ("leader", "role=leader"), "{node} resigns": ("follower", "role=follower")}
+IDS = {"{node} sends {msg}": ("send", "kind=send msg={msg}"), "{node} gets {msg}": ("recv", "kind=recv msg={msg}")}
+CLOCKS = {"{node} sends at {lc}": ("send", "kind=send lc={lc}"), "{node} gets at {lc}": ("recv", "kind=recv lc={lc}")}
+WRITES = {"{node} accepts {token}": ("fenced", "action=@fenced token={token}")}
+APPLIED = {"{node} applies {entry}": ("apply", "action=@apply entry={entry}")}
+DECIDED = {"{node} decides {entry}": ("decide", "action=@decide entry={entry}")}
+
+SOME = "a sends m0; b gets m0; a sends m1 lamport=4; b gets m1 lamport={}"
+COUNTED = "a sends m1 K=1; a sends m2 K=2; b gets m2 K={}; b sends m3 K=4; a gets m3 K=5"
+TWO_NAMES = "a sends m1 lc=1; b gets m1 lc=2; a sends m2 lamport=4; b gets m2 lamport={}"
+PAIRED = "a sends at 1 K=7; a sends at 5 K=8; b gets at 2 K={}; b gets at 6 K={}"
+PEERS = "a sends at 1 to=c; a sends at 5 to=b; b gets at {} from=a; c gets at 7 from=a"
+TIMED = "a locks t=10; a unlocks t=30; b locks t={}; b unlocks t=50; a locks t=60; a unlocks t=70"
+NAMED = "a locks K=x; b locks K={0}; a unlocks K=x; b unlocks K={0}; a locks K={0}; a unlocks K={0}"
+UNNAMED_ENDS = "a locks lock=x; b locks lock={0}; a unlocks; b unlocks; a locks lock={0}; a unlocks"
+OVERLAP = "a locks {0}; b locks {1}; a unlocks; b unlocks; c locks {2}; c unlocks"
+ROUNDS = "a wins round=1; b wins round={}; a resigns; b resigns"
+VALUES = "a applies SET value=x; b applies SET value=x; a applies SET value=y; b applies SET value={}"
+SLOTS = "a decides x slot=1; b decides x slot=1; a decides y slot=2; b decides {} slot=2"
+REFUSED = "db accepts 7 accepted=true; db accepts 2 accepted={}; db accepts 8 accepted=true"
+# The templates, the lines, the options, and the exit codes under words, under `as`, and under words beside an `as`.
+CASES = {
+    "a late clock in some lines": (IDS, SOME.format(3), "", "131"),
+    "a right clock in some lines": (IDS, SOME.format(5), "", "000"),
+    "a stated clock in some lines": (IDS, SOME.format(3), "--field lc=lamport", "111"),
+    "a mistyped key": (IDS, SOME.format(5), "--field lc=lamprt", "222"),
+    "a late `clock`": (IDS, COUNTED.format(1).replace("K", "clock"), "", "133"),
+    "a right `clock`": (IDS, COUNTED.format(3).replace("K", "clock"), "", "000"),
+    "a `clock` that is none": (IDS, COUNTED.format(1).replace("K", "clock"), "--field lc=null", "000"),
+    "a late `logical`": (IDS, COUNTED.format(1).replace("K", "logical"), "", "333"),
+    "a right `logical`": (IDS, COUNTED.format(3).replace("K", "logical"), "", "000"),
+    "a late clock under a second name": (IDS, TWO_NAMES.format(3), "", "133"),
+    "a right clock under a second name": (IDS, TWO_NAMES.format(5), "", "000"),
+    "a late clock by an id": (CLOCKS, PAIRED.format(8, 7).replace("K", "mid"), "", "133"),
+    "a right clock by an id": (CLOCKS, PAIRED.format(7, 8).replace("K", "mid"), "", "000"),
+    "a late clock by a stamp": (CLOCKS, "a sends at 1; a sends at 5; b gets at 2 msg_ts=5", "", "133"),
+    "a late clock by the peers": (CLOCKS, PEERS.format(2), "", "131"),
+    "a right clock by the peers": (CLOCKS, PEERS.format(6), "", "000"),
+    "an overlap by a time": (LOCK, TIMED.format(20), "", "333"),
+    "no overlap by a time": (LOCK, TIMED.format(40), "", "000"),
+    "two jobs": (LOCK, NAMED.format("y").replace("K", "job"), "", "333"),
+    "two jobs that are locks": (LOCK, NAMED.format("y").replace("K", "job"), "--field lock=job", "000"),
+    "one job": (LOCK, NAMED.format("x").replace("K", "job"), "", "111"),
+    "two locks with unnamed releases": (LOCK, UNNAMED_ENDS.format("y"), "", "030"),
+    "two stated locks with unnamed releases": (LOCK, UNNAMED_ENDS.format("y"), "--field lock=lock", "000"),
+    "one lock with unnamed releases": (LOCK, UNNAMED_ENDS.format("x"), "", "111"),
+    "shared holds": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "", "333"),
+    "stated modes": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "--field mode=flock", "000"),
+    "a semaphore": (LOCK, OVERLAP.format(*["permits=2"] * 3), "", "333"),
+    "no semaphore": (LOCK, OVERLAP.format(*["permits=2"] * 3), "--field permits=null", "111"),
+    "a time limit": (LOCK, "a locks ttl=1s; b locks ttl=1s; b unlocks", "", "333"),
+    "no time limit": (LOCK, "a locks ttl=1s; b locks ttl=1s; b unlocks", "--field ttl=null", "111"),
+    "two rounds": (ROLES, ROUNDS.format(2), "", "333"),
+    "two rounds that are terms": (ROLES, ROUNDS.format(2), "--field term=round", "000"),
+    "one round": (ROLES, ROUNDS.format(1), "", "111"),
+    "different values": (APPLIED, VALUES.format("z"), "", "333"),
+    "equal values": (APPLIED, VALUES.format("y"), "", "000"),
+    "values of the entry": (APPLIED, VALUES.format("z"), """--field 'entry=entry + " " + value'""", "111"),
+    "values beside the entry": (APPLIED, VALUES.format("z"), "--field entry=entry", "000"),
+    "two slots": (DECIDED, SLOTS.format("y"), "", "333"),
+    "two values of a slot": (DECIDED, SLOTS.format("z"), "", "111"),
+    "a refused write": (WRITES, REFUSED.format("false"), "", "333"),
+    "an accepted write": (WRITES, REFUSED.format("true"), "", "111"),
+}
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def write_log(lines):
+    """Write the pairs of each line as keys of JSON. A log with the key `t` has no other time."""
+    records = []
+    for at, line in enumerate(lines):
+        pairs = {key: int(text) if text.isdigit() else text for key, text in re.findall(r"(\w+)=(\S+)", line)}
+        time = {} if "t" in pairs else {"time": f"2026-01-05T10:{at // 60:02}:{at % 60:02}.250Z"}
+        records.append({**time, "message": re.sub(r" \w+=\S+", "", line), **pairs})
+    Path("app.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records), "utf-8")
+
+
+def as_words(templates):
+    return [part for text, (meaning, _) in templates.items() for part in ("--word", f"{text}={meaning}")]
+
+
+def as_rules(templates):
+    lines = (f'event on_{meaning} = "{text}" as "{fields}"\n' for text, (meaning, fields) in templates.items())
+    Path("rules.dsc").write_text("".join(lines), "utf-8")
+    return ["--rules", "rules.dsc"]
+
+
+def beside_rules(templates):
+    Path("rules.dsc").write_text('optional event idle = "{node} sleeps" as "action=sleep"\n', "utf-8")
+    return [*as_words(templates), "--rules", "rules.dsc"]
+
+
+def rows():
+    for name, (templates, lines, options, codes) in CASES.items():
+        for route, code in zip((as_words, as_rules, beside_rules), map(int, codes), strict=True):
+            is_default = code != 0 and (route is as_rules or code != int(codes[1]) or templates is APPLIED)
+            marks = () if is_default else pytest.mark.second_tier
+            yield pytest.param(route, templates, lines, options, code, marks=marks, id=f"{name}-{route.__name__}")
+
+
+@pytest.mark.parametrize(("route", "templates", "lines", "options", "code"), list(rows()))
+def test_exit_code(route, templates, lines, options, code):
+    write_log(lines.split("; "))
+    assert run(["verify", "app.jsonl", *route(templates), *shlex.split(options)]) == code
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("name", "codes"),
+    [("a late `clock`", {0, 1}), ("a late clock by the peers", {0, 1}), ("two jobs", {0, 1}), ("two slots", {0, 1})],
+)
+def test_each_proposed_option_decides(name, codes):
+    templates, lines = CASES[name][:2]
+    write_log(lines.split("; "))
+    command = ["verify", "app.jsonl", *as_rules(templates)]
+    reason = dscheck.verify("app.jsonl", rules="rules.dsc").traces[0].answered[0].reason
+    assert {run([*command, *shlex.split(one)]) for one in re.findall(r"pass (--field .*?)\.(?:\s|$)", reason)} == codes
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("second", "code"), [("y", 3), ("x", 1)])
+def test_a_key_counts_in_cited_lines_after_the_sample(second, code):
+    turns = [f"{node} {verb} job=x" for node in "ab" * 400 for verb in ("locks", "unlocks")]
+    write_log([*turns, *NAMED.format(second).replace("K", "job").split("; ")])
+    assert run(["verify", "app.jsonl", *as_rules(LOCK)]) == code
