@@ -251,3 +251,10 @@ def test_the_remedy_names_the_skew_only_if_a_lower_one_could_help(
     events = [{"node": node, "lock": "L", "hold": hold, "ts": time} for node, hold, time in steps]
     (result,) = dscheck.verify([{"format": "dscheck-trace/1", "clock": {"unit": unit}}, *events], skew=skew).traces
     assert (result.outcome, "--skew" in result.answered[0].remedy) == (UNKNOWN, names_skew)
+
+
+def test_two_releases_at_the_start_of_a_complete_trace_are_rejected() -> None:
+    steps = (("a", False), ("a", False), ("b", True), ("b", False))
+    events = [{"node": node, "lock": "L", "hold": hold, "ts": time} for time, (node, hold) in enumerate(steps)]
+    (result,) = dscheck.verify([{"format": "dscheck-trace/1"}, *events], complete=True).traces
+    assert (result.outcome, result.answered[0].kind) == (REJECTED, "released but not held")
