@@ -26,13 +26,11 @@ def later_copies(trace: Trace, earlier: Numbers, later: Numbers) -> Numbers:
     return later[~np.isin(later, np.delete(sends, firsts))]
 
 
+@once_per_trace
 def with_countable_vectors(trace: Trace) -> Trace:
     """Return a log that is not exact with only the vectors that count its events, so that they give an order."""
-    return _countable(trace) if marks_of(trace.events, "vector").any() else trace
-
-
-@once_per_trace
-def _countable(trace: Trace) -> Trace:
+    if not marks_of(trace.events, "vector").any():
+        return trace
     from dscheck.traces.causality.message_stamps import without_held_back_lines
 
     return with_one_vector_per_broadcast(without_held_back_lines(trace))

@@ -7,6 +7,7 @@ form a matrix with one column per node.
 from collections.abc import Callable, Sequence
 from functools import cached_property, wraps
 from itertools import pairwise
+from typing import cast
 
 from dscheck.base.limits import default_memory_limit
 from dscheck.base.record import record
@@ -85,9 +86,9 @@ def once_per_trace[Derived](compute: Callable[[Trace], Derived]) -> Callable[[Tr
     @wraps(compute)
     def shared(trace: Trace) -> Derived:
         if compute not in trace.derived:
-            trace.derived[compute] = compute(trace)
-        result: Derived = trace.derived[compute]
-        return result
+            computed: object = compute(trace)
+            trace.derived[compute] = ... if computed is trace else computed  # A cycle would keep the trace in memory.
+        return cast("Derived", trace if trace.derived[compute] is ... else trace.derived[compute])
 
     return shared
 

@@ -11,7 +11,7 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.history_order import is_numbered_consecutively
 from dscheck.traces.causality.versions.records import VERSION_FIELDS
-from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.arrays import Marks, Numbers, np, occurrence_numbers
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import ZERO_SEQ, kinds_of, packed
 from dscheck.traces.logs.syntax.fields import KIND_SYNONYMS
@@ -27,7 +27,7 @@ def with_native_numbers(trace: Trace) -> Trace:
     if trace.has_header or is_numbered_consecutively(trace):
         return trace
     if style := _foreign_style(trace):
-        return _renumbered(trace, _in_order_of_lines(trace), style)
+        return _renumbered(trace, occurrence_numbers(packed(trace.events).nodes()[1]), style)
     return _counted_by_node(_counted_from_one(trace))
 
 
@@ -96,14 +96,6 @@ def _receives_repeat_sends(trace: Trace, numbers: list[int]) -> bool:
     return len(received) >= _MIN_RECEIVES and all(senders[message] - {node} for node, message in received)
 
 
-def _in_order_of_lines(trace: Trace) -> Numbers:
-    _, node = packed(trace.events).nodes()
-    order = np.argsort(node, kind="stable")
-    numbers: Numbers = np.empty(len(node), np.int64)
-    numbers[order] = np.arange(len(node)) - np.searchsorted(node[order], node[order]) + 1
-    return numbers
-
-
 def _counted_from_one(trace: Trace) -> Trace:
     events = packed(trace.events)
     is_zero = np.array([value in ZERO_SEQ for value in events.field_values("seq")], bool)
@@ -122,8 +114,7 @@ def _counted_by_node(trace: Trace) -> Trace:
     nodes_take_turns = ((np.diff(numbers) > 1) & (np.diff(columns.node) == 0)).any()
     if not (is_gapless and may_share_a_counter(trace) and (numbers.min() == 1 or nodes_take_turns)):
         return trace
-    ranks = np.arange(len(numbers)) - columns.starts[columns.node]
-    return _renumbered(trace, ranks[columns.row] + 1, "the events of all nodes together")
+    return _renumbered(trace, columns.rank()[columns.row], "the events of all nodes together")
 
 
 def _at_numbered_nodes(trace: Trace) -> Marks:

@@ -22,7 +22,6 @@ from dscheck.traces.checks.elections import (
     roles_in,
     statuses_of_elections,
 )
-from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import (
     EVERYWHERE,
     GROUP_NAMES,
@@ -37,8 +36,9 @@ from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.role_names import ARROW
-from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock, lock_uses
+from dscheck.traces.exclusion.sections import Section, leases_by_lock, lock_steps, lock_uses
 from dscheck.traces.logs.meaning.detection.log_fields import is_role
+from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
 
 _CLAIMED_NAMES = ("role", "hold")
 
@@ -149,8 +149,6 @@ class _Coverage:
 
     def unchecked(self) -> Iterator[tuple[str, Doubt]]:
         """Yield the name of each claim that they do not account for, with the doubt that it causes."""
-        from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
-
         trace = self._trace
         events = trace.events
         chosen = packed(events).with_other_fields(("observes",)) & marks_of(events, "holds")
@@ -164,7 +162,7 @@ class _Coverage:
             chosen |= roles
         if not chosen.any():
             return
-        uses = set(acquires_and_releases(trace))
+        uses = set(lock_steps(trace).tolist())
         order = columns_of(trace).index
         for at in order[(chosen | marks_of(events, "holds") | marks_of(events, "term"))[order]].tolist():
             event = events[at]
@@ -273,7 +271,7 @@ class _Coverage:
     def _unreleased(self) -> set[int | None]:
         """The acquires to which gaps reduce their sections. A lease that is checked lasts until its renewal."""
         trace = self._trace
-        is_timed = marks_of(trace.events, "time")[acquires_and_releases(trace)]
+        is_timed = marks_of(trace.events, "time")[lock_steps(trace)]
         if not trace.header.gaps or (header_value(trace.header, "lease") is not None and is_timed.any()):
             return set()
         return {one.start for use in lock_uses(trace).values() for one in use.sections if one.start == one.end}
@@ -292,9 +290,9 @@ class _Coverage:
     def _acquires(self) -> tuple[list[int], dict[str | None, list[int]]]:
         """The position of each event in an extension of the known order, and the acquires of each lock by position."""
         assert self._order is not None
-        positions = np.argsort(self._order.linear_extension).tolist()
+        positions = self._order.positions.tolist()
         by_lock: dict[str | None, list[int]] = {}
-        for at in sorted(acquires_and_releases(self._trace), key=positions.__getitem__):
+        for at in sorted(lock_steps(self._trace).tolist(), key=positions.__getitem__):
             if (event := self._trace.events[at]).holds:
                 by_lock.setdefault(event.lock, []).append(at)
         return positions, by_lock

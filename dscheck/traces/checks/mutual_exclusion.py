@@ -54,7 +54,6 @@ from dscheck.traces.exclusion.regular_locks import UNRELEASED, lock_codes, regul
 from dscheck.traces.exclusion.sections import (
     LockUse,
     Section,
-    acquires_and_releases,
     leases_by_lock,
     lock_steps,
     lock_uses,
@@ -66,6 +65,13 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
+from dscheck.traces.real_time.lease_overlap import (
+    events_beyond_lease,
+    find_lease_overlap,
+    late_release,
+    lease_assumptions,
+    released_sections,
+)
 from dscheck.traces.real_time.proofs import steps_of
 from dscheck.traces.wording.event_descriptions import listed_values, placed, witness
 from dscheck.traces.wording.time_formatting import format_duration
@@ -168,8 +174,6 @@ def _first_of_each_use(trace: Trace, chosen: Numbers) -> list[Event]:
 
 def _outlasts_lease(trace: Trace) -> bool:
     """Whether a release comes after its lease expired. Neighbouring events can show that for an untimed release."""
-    from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
-
     released = released_sections(trace, leases_by_lock(trace)) if marks_of(trace.events, "time").any() else []
     return bool(released and events_beyond_lease(trace, released))
 
@@ -246,7 +250,7 @@ def _unmatched_return(trace: Trace, steps: Mapping[int, _LockStep]) -> int | Non
         3  lock=L hold=true
     """
     row = columns_of(trace).row
-    acquires = {at for at in acquires_and_releases(trace) if trace.events[at].holds}
+    acquires = {at for at in lock_steps(trace).tolist() if trace.events[at].holds}
     waiting: dict[tuple[str, str | None], int] = {}  # returns without a `hold` so far, by node and lock
     spare: dict[tuple[str, str | None], int] = {}  # the row of the last `hold` that no return waited for
     for at in sorted({*steps, *acquires}, key=row.__getitem__):
@@ -348,13 +352,6 @@ def _with_remedy(trace: Trace, use: LockUse, result: Exclusion) -> Exclusion:
 
 def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
     """Check that each release comes within the lease, and that no two nodes can have held a lock simultaneously."""
-    from dscheck.traces.real_time.lease_overlap import (
-        find_lease_overlap,
-        late_release,
-        lease_assumptions,
-        released_sections,
-    )
-
     header = trace.header
     is_undeclared = ~has_declared_error(trace)
     clocks_agree = header.drift_ppm is None and all(

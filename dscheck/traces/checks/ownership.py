@@ -19,7 +19,7 @@ from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.elections import roles_in, statuses_of_elections
 from dscheck.traces.checks.semaphores import with_compared_holds
 from dscheck.traces.events.event import Trace
-from dscheck.traces.exclusion.sections import acquires_and_releases
+from dscheck.traces.exclusion.sections import lock_steps
 from dscheck.traces.options import VerifyOptions
 
 LEADER = "leader"
@@ -80,6 +80,6 @@ def _of_leaders(trace: Trace, options: VerifyOptions) -> Iterator[OwnershipChang
 
 
 def _of_holders(trace: Trace) -> Iterator[OwnershipChange]:
-    for at in acquires_and_releases(trace):
+    for at in lock_steps(trace).tolist():
         event = trace.events[at]
         yield OwnershipChange(event.place.line, event.node, Office(HOLDER, event.lock), bool(event.holds))

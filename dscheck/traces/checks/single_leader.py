@@ -184,9 +184,7 @@ class _Checker:
     def _positions(self) -> Numbers:
         """The position of each event in a linear extension of the known order, or else in the file."""
         order = known_order(self._trace)
-        return (
-            np.argsort(order.linear_extension) if isinstance(order, KnownOrder) else np.arange(len(self._trace.events))
-        )
+        return order.positions if isinstance(order, KnownOrder) else np.arange(len(self._trace.events))
 
     @cached_property
     def _needs_groups(self) -> bool:

@@ -17,6 +17,7 @@ from functools import cached_property
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import int64_array, once_per_trace
 from dscheck.traces.causality.time_intervals import has_known_unit
+from dscheck.traces.causality.whole_seconds import second_of
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.durations import NANOSECONDS
 from dscheck.traces.events.event import Fact, Trace
@@ -155,7 +156,7 @@ class Handovers:
         times = self._events.times
         events = np.concatenate(self._ends)
         steps = np.diff(np.sort(times[events[self._events.is_timed[events]]]))
-        second = NANOSECONDS["s"] // NANOSECONDS[self._trace.header.unit]
+        second = second_of(self._trace)
         if not (steps % second).any():  # An exporter pads whole seconds with `.000`.
             return second
         has_instant_hold = ((starts != ends) & (times[starts] == times[ends])).any()

@@ -55,16 +55,12 @@ def assumes_order_of_lines(trace: Trace) -> bool:
     return is_declared_total(trace) and not is_stated and not packed(trace.events).marks("time").any()
 
 
+@once_per_trace
 def with_reliable_causes(trace: Trace) -> Trace:
     """Return the trace without the ids and vectors from which no order follows. An exact one must have an order."""
     events = packed(trace.events)
     if is_exact(trace) or not (events.marks("msg").any() or events.marks("vector").any()):
         return trace
-    return _reliable(trace)
-
-
-@once_per_trace
-def _reliable(trace: Trace) -> Trace:
     ordered = (one for one in _with_fewer_causes(trace) if not isinstance(happens_before(one), NoOrder))
     return next(ordered, None) or without_causes(trace)
 

@@ -49,7 +49,7 @@ def lock_codes(trace: Trace) -> Numbers:
 
 
 def regular_holds(trace: Trace, uses: Numbers) -> Holds:
-    """Return the sections of the regular locks, given the result of `acquires_and_releases`."""
+    """Return the sections of the regular locks, given the result of `lock_steps`."""
     if declared_crashes(trace):  # A crash names one lock, but ends the sections of all.
         uses = uses[:0]
     events = packed(trace.events)

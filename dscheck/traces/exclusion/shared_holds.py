@@ -20,14 +20,10 @@ def shared_marks(trace: Trace) -> Marks:
     return marks
 
 
+@once_per_trace
 def exclusive_holds(trace: Trace) -> Trace:
     """Return the trace without its shared holds. A release that does not repeat the mode is left, as a lone one."""
-    return _without_shared(trace) if shared_marks(trace).any() else trace
-
-
-@once_per_trace
-def _without_shared(trace: Trace) -> Trace:
-    return without_holds(trace, shared_marks(trace))
+    return without_holds(trace, shared_marks(trace)) if shared_marks(trace).any() else trace
 
 
 def selections_of_holds(trace: Trace) -> Iterator[Trace]:

@@ -16,7 +16,7 @@ from dscheck.traces.events.history import OPERATION_KINDS, operation_names
 from dscheck.traces.events.node_names import NameScope
 from dscheck.traces.events.packed_events import PackedEvents, column_of, kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.exclusion.sections import acquires_and_releases
+from dscheck.traces.exclusion.sections import lock_steps
 from dscheck.traces.histories.models.locks import ACQUIRE
 from dscheck.traces.histories.models.transactions import has_micro_operations, steps_in
 from dscheck.traces.logs.syntax.fields import typed
@@ -96,7 +96,7 @@ def outline_of(trace: Trace, words: Mapping[str, str], scope: NameScope = NameSc
         subjects.add(NO_TERM)
     holds: dict[tuple[str | None, str], bool | None] = {}
     if marks_of(events, "holds").any():
-        uses = map(events.__getitem__, acquires_and_releases(trace))
+        uses = map(events.__getitem__, lock_steps(trace).tolist())
         holds = {(event.lock, event.node): event.holds for event in uses}
         subjects.update(("lock", lock and _bare(lock)) for lock, _ in holds)
     bases = time_bases_of(trace).values()
