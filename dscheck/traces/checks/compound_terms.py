@@ -4,7 +4,7 @@ Programs order such terms in different ways, so they are only compared for equal
 """
 
 import json
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
@@ -13,8 +13,7 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import COMPOUND_TERM, packed
 from dscheck.traces.events.recorded_values import plain
-from dscheck.traces.events.role_names import is_leader
-from dscheck.traces.finding import Evidence, Fault, TraceFinding, accepted, rejected, unknown
+from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, accepted, rejected, unknown
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import witness
 
@@ -26,10 +25,15 @@ def has_compound_terms(trace: Trace) -> bool:
     return bool(packed(trace.events).with_other_fields([COMPOUND_TERM]).any())
 
 
-def check(name: str, trace: Trace) -> TraceFinding:
-    """Find two nodes that lead one term of one group. `name` is that of the check."""
+def check(name: str, trace: Trace, leading: Collection[str], omissions: tuple[Omission, ...]) -> TraceFinding:
+    """Find two nodes that lead one term of one group. `name` is that of the check.
+
+    Args:
+        leading: the roles of a leader.
+        omissions: the reasons why those may not be all.
+    """
     events = packed(trace.events)
-    leaders = [events[at] for at, role in enumerate(events.column("role")) if role and is_leader(role)]
+    leaders = [events[at] for at, role in enumerate(events.column("role")) if role in leading]
     first_of_term: dict[tuple[str | None, str], Event] = {}
     for event in leaders:
         if (term := _term_of(event)) is None:
@@ -47,7 +51,7 @@ def check(name: str, trace: Trace) -> TraceFinding:
         return unknown(name, FindingKind.UNCLEAR_READING, doubt_of_forms)
     tested = f"{counted(len(first_of_term), 'term')} with one leader each"
     counts = {"leaderships": len(first_of_term), "terms": len(first_of_term)}
-    return accepted(name, tested, _UNORDERED, counts=counts, evidence=Evidence(len(leaders), ("leader",)))
+    return accepted(name, tested, _UNORDERED, counts=counts, evidence=Evidence(len(leaders), ("leader",), omissions))
 
 
 def _mixed_forms(first_of_term: Mapping[tuple[str | None, str], Event]) -> Doubt | None:

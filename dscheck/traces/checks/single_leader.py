@@ -21,6 +21,7 @@ from dscheck.traces.checks.elections import (
     SERVICE,
     Election,
     Leadership,
+    Roles,
     Status,
     by_program,
     elections_in,
@@ -49,6 +50,7 @@ from dscheck.traces.wording.time_formatting import format_duration
 CHECK = "single-leader"
 
 _MAX_IN_DATA = 100
+_NO_ROLES = "the trace records no roles of an election"
 
 
 def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
@@ -62,7 +64,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         words: replacement names for roles, by their recorded names in lower case.
     """
     if compound_terms.has_compound_terms(trace):
-        return compound_terms.check(CHECK, trace)
+        return _of_compound_terms(trace, words)
     if has_unnumbered_roles := (marks_of(trace.events, "role") & ~marks_of(trace.events, "term")).any():
         trace = with_order_of_lines(trace)
     if has_unnumbered_roles or header_value(trace.header, "lease") is not None:  # Terms alone need no order.
@@ -73,8 +75,8 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     checker = _Checker(trace, statuses, words)
     result = checker.result()
     if not roles and result.outcome is not TraceOutcome.REJECTED and not result.doubts:
-        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles of an election")
-    omissions = (*_role_omissions([*sorted(roles), *unrelated], checker), *checker.omissions())
+        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NO_ROLES)
+    omissions = (*_role_omissions([*sorted(roles), *unrelated], checker.roles), *checker.omissions())
     if (
         unrelated
         and result.outcome is TraceOutcome.REJECTED
@@ -104,6 +106,16 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     )
 
 
+def _of_compound_terms(trace: Trace, words: Mapping[str, str]) -> TraceFinding:
+    """Check terms that are no numbers. Their roles are recognised like any others."""
+    statuses = statuses_in(trace)
+    if not statuses:
+        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NO_ROLES)
+    roles = roles_in(statuses, words)
+    seen = sorted({status.role for status in statuses if status.role is not None})
+    return compound_terms.check(CHECK, trace, roles.leading, tuple(_role_omissions(seen, roles)))
+
+
 def leases_terms(trace: Trace) -> bool:
     """Return whether a lease would be that of the leaders of terms. In a trace with a lock, it is the lock's."""
     events = trace.events
@@ -131,8 +143,8 @@ def _unless_ended_by(role: str, overlap: Exclusion, with_all_roles: _Checker, ro
     return replace(overlap, reason=f"{overlap.reason}\n{remedy}")
 
 
-def _role_omissions(roles: Sequence[str], checker: _Checker) -> Iterator[Omission]:
-    if unclear := list(checker.roles.unclear):
+def _role_omissions(seen: Sequence[str], roles: Roles) -> Iterator[Omission]:
+    if unclear := list(roles.unclear):
         role = shell_command([unclear[0].strip()])
         yield Omission(
             FindingKind.UNCLEAR_ROLE,
@@ -140,10 +152,10 @@ def _role_omissions(roles: Sequence[str], checker: _Checker) -> Iterator[Omissio
             f"Pass --word {role}=leader or --word {role}=follower.",
             Cause.AMBIGUOUS,
         )
-    elif not any(election.leaderships for election in checker.elections):
+    elif not roles.leading:
         yield Omission(
             FindingKind.NO_LEADER,
-            f"No role was recognised as a leader (seen: {listed_values(roles)}).",
+            f"No role was recognised as a leader (seen: {listed_values(seen)}).",
             "If one of them is, pass --word ROLE=leader. Otherwise include the log of the leader.",
             Cause.VACUOUS,
         )

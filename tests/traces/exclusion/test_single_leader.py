@@ -191,3 +191,21 @@ def test_rejections_agree_with_a_comparison_of_all_pairs(events):
     expected = any(conflict(event, later) for at, event in enumerate(events) for later in events[at + 1 :])
     lines = ";".join(f"{node} {role} term={term} group={group}" for node, role, term, group in events)
     assert (single_leader.check(one(trace_text(lines))).outcome == "rejected") == expected
+
+
+@pytest.mark.parametrize(
+    ("role", "second_term", "words", "expected"),
+    [
+        ("boss", "2:a", {"boss": "leader"}, "two leaders of a term"),
+        ("boss", "3:b", {"boss": "leader"}, ""),
+        ("boss", "2:a", {}, "no leader"),
+        ("LEADER_ELECTION", "2:a", {}, "unclear role"),
+    ],
+)
+def test_roles_beside_compound_terms_are_recognised_like_any_others(tmp_path, role, second_term, words, expected):
+    log, rules = tmp_path / "run.log", tmp_path / "roles.dsr"
+    log.write_text(f"a is {role} in 2:a\nb is {role} in {second_term}\nc is follower in 2:a\n", "utf-8")
+    rules.write_text('event role = "{node} is {r} in {t}" as "role={r} term={t}"\n', "utf-8")
+    (result,) = dscheck.verify(log, rules=rules, words=words).traces
+    (finding,) = result.answered
+    assert (finding.check, finding.kind) == ("single-leader", expected)
