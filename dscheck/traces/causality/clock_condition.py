@@ -28,7 +28,6 @@ from dscheck.traces.causality.log_starts import COLLECT_OR_DECLARE, is_complete
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.causality.peer_names import ANYONE
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, distinct_numbers, np
 from dscheck.traces.events.clock_kinds import HYBRID
 from dscheck.traces.events.header_fields import has_other_lines, header_value
@@ -97,8 +96,8 @@ class ClockCondition:
         for broken in self._broken(self._messages.without_own_sends())[:1]:
             seen = f"{self._behind_send(broken).reason}, unless the node has sent to itself."
             remedy = "If it has not, the clock is wrong. Log the receiver of each send, or an id for each message."
-            kind, place = FindingKind.CLOCK_BEHIND_A_SEND, table.events[broken.receive].place
-            yield named_doubt(DoubtName.OWN_MESSAGES, kind, Cause.AMBIGUOUS, seen, remedy, place)
+            kind = FindingKind.CLOCK_BEHIND_A_SEND
+            yield table.doubt(DoubtName.OWN_MESSAGES, kind, Cause.AMBIGUOUS, seen, remedy, broken.receive)
         if found := self._unmerged_without_clock():  # Such messages may carry no clock at all.
             receive, send, later = found
             place = table.events[receive].place
@@ -106,7 +105,7 @@ class ClockCondition:
             seen = f"The receive at {place} has no clock. Its send has {sent}, but then {then}."
             remedy = "If the receive should merge that clock, it has not. Log the clock of each receive."
             kind = FindingKind.UNREAD_CLOCK
-            yield named_doubt(DoubtName.UNCOMPARED_RECEIVES, kind, Cause.INCOMPLETE, seen, remedy, place)
+            yield table.doubt(DoubtName.UNCOMPARED_RECEIVES, kind, Cause.INCOMPLETE, seen, remedy, receive)
 
     def _unmerged_without_clock(self) -> tuple[int, int, int] | None:
         """Return a receive without a clock, its send, and its node's next clock, if that is not beyond the send."""
@@ -135,7 +134,7 @@ class ClockCondition:
             return None
         event = int(offenders.min())
         earlier = int(table.previous[event])
-        reason = f"{table.at_clock(event)}, after {table.cited(earlier)}, but a clock should never go back."
+        reason = f"{table.after_previous(event)}, but a clock should never go back."
         reason += table.correction(event, self._messages.only_send_of(event), len(offenders))
         fault = table.fault(FindingKind.BACKWARDS, reason, event, earlier)
         return replace(fault, is_unique=len(offenders) == 1)

@@ -7,13 +7,16 @@ receive that was not read. Where the user has said which lines are events, all a
 
 from functools import cached_property
 
+from dscheck.traces.account import Cause
 from dscheck.traces.causality.columns import columns_of, require_memory
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS, HYBRID, VECTOR, ClockKind
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.header_fields import has_other_lines, is_exact
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, marks_of
-from dscheck.traces.finding import Fault, Witness
+from dscheck.traces.finding import Fault, Omission, Witness
 from dscheck.traces.logs.meaning.vocabulary import Form, Meaning, name_of
 from dscheck.traces.wording.event_descriptions import described, entries
 from dscheck.traces.wording.vector_tables import vector_table
@@ -122,6 +125,11 @@ class ClockTable:
         counts[entry == NO_ENTRY] = self.values[entry == NO_ENTRY].sum(axis=1)
         return counts
 
+    @property
+    def rises(self) -> Numbers:
+        """By how much the count of each event exceeds that of the previous clock of its node, or else 0."""
+        return self.counts - np.where(self.previous >= 0, self.counts[self.previous], 0)
+
     @cached_property
     def stands_still(self) -> Marks:
         """The events whose count is that of the previous clock of their node."""
@@ -157,6 +165,15 @@ class ClockTable:
         """Describe an event with its location and its clock."""
         logged = self.events[event]
         return f"{_described(logged)} ({logged.place}) at {self.kind.name} {self.shown(event)}"
+
+    def after_previous(self, event: int) -> str:
+        """Like `at_clock`, followed by the previous clock of its node, if there is one."""
+        previous = int(self.previous[event])
+        return self.at_clock(event) + (f", after {self.cited(previous)}" if previous >= 0 else "")
+
+    def doubt(self, name: DoubtName, kind: str, cause: Cause, seen: str, remedy: str, event: int) -> Omission:
+        """Build a doubt about an acceptance, which points to an event."""
+        return named_doubt(name, kind, cause, seen, remedy, self.events[event].place)
 
     def fault(self, kind: str, reason: str, *core: int) -> Fault:
         """Build a fault whose core shows the clocks of some events."""

@@ -24,22 +24,22 @@ No clock may go back, and no receive may be behind its send: `clock_condition` m
 """
 
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.wording import counted
-from dscheck.traces.account import Cause
+from dscheck.traces.account import Assumption, Cause
 from dscheck.traces.causality.clock_table import NO_ENTRY, ClockTable
 from dscheck.traces.causality.counted_messages import Members
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.causality.standing_clocks import CAUSAL_MULTICAST, StandingClocks
 from dscheck.traces.causality.unread_sends import unread_sends
+from dscheck.traces.causality.verified import Verified
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, distinct_numbers, np
 from dscheck.traces.events.header_fields import header_value
-from dscheck.traces.finding import Fault, Omission
+from dscheck.traces.finding import Fault, Omission, limitations
 from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.wording.event_descriptions import counted_with
 
 _RECOVERY = lazy_pattern(r"(?i)crash|restart|reboot|recover|restor|rejoin")
 _START = lazy_pattern(r"(?i)start(?:ed|ing|_?up)?|boot|init")
@@ -50,24 +50,7 @@ _COPY_OR_DECLARE = (
 )
 
 
-class MergeResult(NamedTuple):
-    """What the rule has found.
-
-    Attributes:
-        uncompared: the number of receives that have raised an entry, and whose send is not known well enough.
-    """
-
-    fault: Fault | None = None
-    doubt: Omission | None = None
-    uncompared: int = 0
-
-
-def check_merges(table: ClockTable, messages: Messages, standing: StandingClocks) -> MergeResult:
-    """Check the entries of the other nodes in each vector."""
-    return _Merges(table, messages, standing).result()
-
-
-class _Merges:
+class ExactMerges:
     """The events at which entries of other nodes grow, and what explains that."""
 
     def __init__(self, table: ClockTable, messages: Messages, standing: StandingClocks) -> None:
@@ -86,7 +69,8 @@ class _Merges:
         self._has_id = np.zeros(len(self._entry), bool)
         self._seems_shared = np.zeros(len(self._entry), bool)  # the receives that a later vector of the sender explains
 
-    def result(self) -> MergeResult:
+    def result(self) -> Verified:
+        """Check the entries of the other nodes in each vector."""
         table = self._table
         applies = (
             self._learns & (~table.stands_still | (table.is_receive & self._has_scheme)) & (self._entry != NO_ENTRY)
@@ -106,12 +90,12 @@ class _Merges:
         wrong |= wrong_receives
         certain = wrong & ~(jumps | silent | may_be_unread | table.stands_still)
         if certain.any():
-            return MergeResult(self._fault(certain, may_be_silent=bool(merging[certain].all())))
+            return Verified(self._fault(certain, may_be_silent=bool(merging[certain].all())))
         uncompared |= self._learns & table.is_receive & ~applies
         wrong |= wrong_openings
         wrong &= ~self._follow_unlogged_messages(wrong & jumps)
-        doubt = self._doubt(wrong) if wrong.any() and not table.trace.header.gaps else None
-        return MergeResult(None, doubt, int(uncompared.sum()))
+        doubts = (self._doubt(wrong),) if wrong.any() and not table.trace.header.gaps else ()
+        return Verified(doubts=doubts, assumptions=_uncompared(int(uncompared.sum())))
 
     def _follow_unlogged_messages(self, jumping: Marks) -> Marks:
         """Return those of some events that have heard of an event without a line, in a log that visibly lacks some.
@@ -120,8 +104,7 @@ class _Merges:
         """
         table = self._table
         found = np.zeros(len(jumping), bool)
-        rises = table.counts - np.where(table.previous >= 0, table.counts[table.previous], 0)
-        if not (jumping.any() and (rises[table.has_known_kind & ~table.is_receive] > 1).any()):
+        if not (jumping.any() and (table.rises[table.has_known_kind & ~table.is_receive] > 1).any()):
             return found
         events = np.flatnonzero(jumping)
         sends = self._nearest[events]
@@ -234,7 +217,7 @@ class _Merges:
         """Describe a wrong change, and return the events that show it."""
         table = self._table
         previous, send = int(table.previous[event]), int(self._nearest[event])
-        head = table.at_clock(event) + (f", after {table.cited(previous)}" if previous >= 0 else "")
+        head = table.after_previous(event)
         if not table.is_receive[event]:
             return f"{head}, but only a receive may change the entries of other nodes", (event, previous)
         if self._has_id[event]:
@@ -254,16 +237,23 @@ class _Merges:
         event = int(wrong.argmax())
         extent = counted(int(wrong.sum()), "event")
         problem = f"A vector counts more than the logged messages explain, at {extent}: {self._problem(event)[0]}."
-        place = self._table.events[event].place
-        return named_doubt(
-            DoubtName.UNLOGGED_MESSAGES, FindingKind.KNOWS_TOO_MUCH, Cause.INCOMPLETE, problem, _LOG_RECEIVES, place
+        return self._table.doubt(
+            DoubtName.UNLOGGED_MESSAGES, FindingKind.KNOWS_TOO_MUCH, Cause.INCOMPLETE, problem, _LOG_RECEIVES, event
         )
+
+
+def _uncompared(count: int) -> tuple[Assumption, ...]:
+    """Build the note on the receives that have raised an entry, and whose send is not known well enough."""
+    if not count:
+        return ()
+    receives = counted_with(count, "receive", "was", "were")
+    return tuple(limitations(f"{receives} not checked for counting too much, since a tick or a line is missing."))
 
 
 def _opening_receives(table: ClockTable) -> Marks:
     """Return the receives that have the count 1, or that directly follow the first clock of their node."""
     is_first = table.previous < 0
-    is_next = table.counts == np.where(is_first, 0, table.counts[table.previous]) + 1
+    is_next = table.rises == 1
     recovers: Marks = table.events.map_rows(lambda row: bool(_RECOVERY.search(row.action or "")), bool)
     has_break = np.isin(table.node, table.node[recovers | (table.is_receive & ~table.stamped)])
     is_known = ~has_break & (table.own_entry[table.node] != NO_ENTRY)

@@ -15,7 +15,6 @@ from functools import cached_property
 from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.causality.clock_table import ClockTable
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.header_fields import stated_ticks
 from dscheck.traces.finding import Omission
@@ -92,9 +91,8 @@ class HybridSchemes:
             "The sender may read its clock again for the log, or may send an outdated one."
         )
         remedy = f"Log the clock that the message carries. {_IF_EVERY}"
-        place = table.events[receive].place
-        return named_doubt(
-            DoubtName.CLOCK_READ_AGAIN, FindingKind.UNCLEAR_CLOCK, Cause.AMBIGUOUS, problem, remedy, place
+        return table.doubt(
+            DoubtName.CLOCK_READ_AGAIN, FindingKind.UNCLEAR_CLOCK, Cause.AMBIGUOUS, problem, remedy, receive
         )
 
     def _is_in_use(self, scheme: Scheme) -> bool:

@@ -17,7 +17,6 @@ from dscheck.traces.causality.time_intervals import has_known_unit
 from dscheck.traces.causality.verified import Verified
 from dscheck.traces.causality.whole_seconds import second_of
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import times_of
@@ -100,7 +99,5 @@ def _rises_in_each_thread(table: ClockTable, threads: Sequence[str]) -> bool:
 
 
 def _doubt(table: ClockTable, event: int) -> Omission:
-    late = f"{table.at_clock(event)}, after {table.cited(int(table.previous[event]))}"
-    seen = f"A clock goes back, unless some lines are printed late: {late}."
-    place = table.events[event].place
-    return named_doubt(DoubtName.PRINTED_LATE, FindingKind.PRINTED_LATE, Cause.ORDER, seen, _PRINT_UNDER_LOCK, place)
+    seen = f"A clock goes back, unless some lines are printed late: {table.after_previous(event)}."
+    return table.doubt(DoubtName.PRINTED_LATE, FindingKind.PRINTED_LATE, Cause.ORDER, seen, _PRINT_UNDER_LOCK, event)

@@ -24,7 +24,7 @@ from dataclasses import replace
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.clock_condition import ClockCondition
 from dscheck.traces.causality.clock_table import NO_ENTRY, ClockTable, clock_tables
-from dscheck.traces.causality.exact_merges import MergeResult, check_merges
+from dscheck.traces.causality.exact_merges import ExactMerges
 from dscheck.traces.causality.late_lines import in_order_of_ticks
 from dscheck.traces.causality.log_starts import is_complete
 from dscheck.traces.causality.logged_messages import Messages
@@ -51,7 +51,6 @@ from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault, Omission, limitations
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.word_classes import speaks_of_message
-from dscheck.traces.wording.event_descriptions import counted_with
 
 _AGAINST_MESSAGES = (
     FindingKind.NOT_CAUSALLY_CLOSED,
@@ -150,7 +149,7 @@ def _excused(table: ClockTable, messages: Messages, fault: Fault | None) -> Veri
         name, kind = DoubtName.UNCOMPARED_RECEIVES, FindingKind.UNREAD_CLOCK
         return Verified(doubts=(named_doubt(name, kind, Cause.INCOMPLETE, seen, remedy, place),))
     if fault.kind in (FindingKind.GAP, FindingKind.DUPLICATE, FindingKind.NO_OWN_ENTRY):  # It may be a standing clock.
-        jumps = table.counts - table.counts[table.previous] * (table.previous >= 0) > 1
+        jumps = table.rises > 1
         if table.trace.header.gaps or not (jumps := jumps & (table.own_entry[table.node] != NO_ENTRY)).any():
             return Verified()
         if not messages.unsent and (doubt := _jumps_only_at_receives(table, jumps)):
@@ -163,18 +162,17 @@ def _excused(table: ClockTable, messages: Messages, fault: Fault | None) -> Veri
 def _jumps_only_at_receives(table: ClockTable, jumps: Marks) -> Omission | None:
     """Doubt own entries that skip counts at receives and nowhere else. Lines would be missing before any event."""
     row, previous = table.columns.row, table.previous
-    skips = jumps & (previous >= 0) & (table.counts - table.counts[previous] > row - row[previous])
+    skips = jumps & (previous >= 0) & (table.rises > row - row[previous])
     if not skips.any() or not table.is_receive[skips].all():
         return None
     # A wrong merge adds an entry of some logged vector, and a tick. A longer jump needs events without a line.
-    skips &= table.counts - table.counts[previous] <= max(table.values[~skips].max(), 1) + 1
+    skips &= table.rises <= max(table.values[~skips].max(), 1) + 1
     if not skips.any():
         return None
     event = int(skips.argmax())
-    seen = f"Only receives skip counts: {table.at_clock(event)}, after {table.cited(int(previous[event]))}."
+    seen = f"Only receives skip counts: {table.after_previous(event)}."
     remedy = "They may tick twice, or add the vectors. If no line is missing, pass --exact; otherwise pass --gaps."
-    place = table.events[event].place
-    return named_doubt(DoubtName.UNLOGGED_MESSAGES, FindingKind.GAP, Cause.INCOMPLETE, seen, remedy, place)
+    return table.doubt(DoubtName.UNLOGGED_MESSAGES, FindingKind.GAP, Cause.INCOMPLETE, seen, remedy, event)
 
 
 def _with_unread_sends(table: ClockTable, messages: Messages) -> Verified:
@@ -192,9 +190,8 @@ def _with_unread_sends(table: ClockTable, messages: Messages) -> Verified:
     event = int(excused.argmax())
     problem = f"{table.at_clock(event)}, which points to a send that was not read, so it was not compared."
     remedy = "Log that send, or name its line with --word. To leave such receives unchecked, pass --gaps."
-    place = table.events[event].place
-    doubt = named_doubt(
-        DoubtName.UNLOGGED_MESSAGES, FindingKind.UNKNOWN_SENDER, Cause.INCOMPLETE, problem, remedy, place
+    doubt = table.doubt(
+        DoubtName.UNLOGGED_MESSAGES, FindingKind.UNKNOWN_SENDER, Cause.INCOMPLETE, problem, remedy, event
     )
     return replace(retried, doubts=(doubt, *retried.doubts))
 
@@ -216,16 +213,13 @@ def _by_rules(table: ClockTable, messages: Messages) -> Verified:
         return contradiction
     if forbidden := standing.forbidden_by_kind():
         return Verified(condition.unless_logged_otherwise(forbidden))
-    merges = MergeResult()
+    merges = Verified()
     if not (table.is_scalar or table.is_exact):
-        merges = check_merges(table, messages, standing)
+        merges = ExactMerges(table, messages, standing).result()
         if fault := merges.fault or _impossible_vector(table, standing.missed):
             return Verified(condition.unless_logged_otherwise(fault))
-    doubts = (standing.doubt(), merges.doubt, *condition.doubts(), hybrid.doubt() if hybrid else None)
-    assumptions = [*filter(None, [standing.scheme]), *(hybrid.assumptions() if hybrid else ())]
-    if merges.uncompared:
-        receives = counted_with(merges.uncompared, "receive", "was", "were")
-        assumptions += limitations(f"{receives} not checked for counting too much, since a tick or a line is missing.")
+    doubts = (standing.doubt(), *merges.doubts, *condition.doubts(), hybrid.doubt() if hybrid else None)
+    assumptions = [*filter(None, [standing.scheme]), *(hybrid.assumptions() if hybrid else ()), *merges.assumptions]
     counts = {"messages": compared} if (compared := condition.compared()) else {}
     return Verified(condition.doubtful_fault(), tuple(filter(None, doubts)), tuple(assumptions), counts)
 

@@ -20,7 +20,6 @@ from dscheck.traces.causality.columns import TableTooLarge
 from dscheck.traces.causality.hybrid_schemes import HybridSchemes, Scheme
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.clock_kinds import HYBRID, LAMPORT, VECTOR
 from dscheck.traces.events.event import Trace
@@ -79,10 +78,9 @@ class StandingClocks:
             return None
         event, count = int(self.missed.argmax()), int(self.missed.sum())
         where = f"{count:,} events" if count > 1 else "one event"
-        problem = f"A clock stands still at {where}: {self._described(event)}."
-        place = self._table.events[event].place
-        return named_doubt(
-            DoubtName.STANDING_CLOCK, FindingKind.STANDING_CLOCK, Cause.AMBIGUOUS, problem, _STATE_TICKS, place
+        problem = f"A clock stands still at {where}: {self._table.after_previous(event)}."
+        return self._table.doubt(
+            DoubtName.STANDING_CLOCK, FindingKind.STANDING_CLOCK, Cause.AMBIGUOUS, problem, _STATE_TICKS, event
         )
 
     def _scheme(self) -> Assumption | None:
@@ -134,12 +132,8 @@ class StandingClocks:
         table = self._table
         event = int(missed.argmax())
         correction = table.correction(event, self._messages.only_send_of(event), int(missed.sum()))
-        reason = f"{self._described(event)}, but {rule}.{correction}"
+        reason = f"{table.after_previous(event)}, but {rule}.{correction}"
         return table.fault(FindingKind.DUPLICATE, reason, event, int(table.previous[event]))
-
-    def _described(self, event: int) -> str:
-        table = self._table
-        return f"{table.at_clock(event)}, after {table.cited(int(table.previous[event]))}"
 
 
 def has_vectors_of_a_scheme(trace: Trace) -> bool:

@@ -24,13 +24,13 @@ from dscheck.traces.causality.culprits import with_culprit
 from dscheck.traces.causality.history_order import is_numbered_consecutively
 from dscheck.traces.causality.unknown_senders import for_possible_sends
 from dscheck.traces.causality.verified import UNPAIRED_RECEIVES, Verified, joined
-from dscheck.traces.causality.versions.records import VERSION_FIELDS
+from dscheck.traces.causality.versions.records import with_versions
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS, with_clocks
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import is_exact
-from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in
+from dscheck.traces.events.packed_events import kinds_of, nodes_in
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, accepted, rejected, unknown
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import TICKS, VerifyOptions
@@ -44,7 +44,7 @@ def check(trace: Trace) -> TraceFinding:
     """Check a trace. With `gaps` in the header, accept whatever missing events could explain."""
     # Versions, and the clocks of an exact log, are compared with the one send of each delivery.
     # If several sends have its id, a verdict must allow for each of them.
-    if is_exact(trace) or _has_versions(trace):
+    if is_exact(trace) or with_versions(trace.events).any():
         return for_possible_sends(trace, _finding, cycle_kind=FindingKind.CYCLE)
     return _finding(trace)
 
@@ -71,7 +71,7 @@ def _finding(trace: Trace) -> TraceFinding:
 def _parts(trace: Trace) -> Iterator[Verified]:
     """Run the parts that apply. Each is imported only then, since every verification comes here."""
     has_clocks = with_clocks(trace.events).any()
-    has_versions = _has_versions(trace)
+    has_versions = with_versions(trace.events).any()
     has_messages = kinds_of(trace.events, ("send", "recv")).any()
     if has_clocks:
         from dscheck.traces.causality.logged_clocks import check_clocks
@@ -85,10 +85,6 @@ def _parts(trace: Trace) -> Iterator[Verified]:
         from dscheck.traces.causality.recorded_order import check_recorded_order
 
         yield from check_recorded_order(trace)
-
-
-def _has_versions(trace: Trace) -> bool:
-    return any(marks_of(trace.events, name).any() for name in VERSION_FIELDS)
 
 
 def _acceptance(trace: Trace, result: Verified, counts: dict[str, int]) -> TraceFinding:

@@ -33,7 +33,7 @@ from dscheck.traces.causality.known_order import (
     ordinary_skew,
 )
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.causality.versions.records import VERSION_FIELDS
+from dscheck.traces.causality.versions.records import with_versions
 from dscheck.traces.checks import (
     CHECKS,
     CONFORMANCE,
@@ -146,7 +146,7 @@ def _lone_fields(trace: Trace) -> list[_LoneField]:
             found.append(_LoneField(checks, omission, is_tolerated))
 
     # The causality check examines events with versions, and `args` with an action are those of a spec.
-    named = has("function") & ~np.logical_or.reduce([has(name) for name in VERSION_FIELDS]) & _by_clients(events)
+    named = has("function") & ~with_versions(events) & _by_clients(events)
     require(_HISTORY_CHECKS, "f", named, "`kind` that is invoke, ok, fail or info", kinds_of(events, OPERATION_KINDS))
     with_arguments = has("arguments") & kinds_of(events, ("invoke",)) & ~has("action")
     require(_HISTORY_CHECKS, "args", with_arguments, "`value`", has("value"))

@@ -15,7 +15,7 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 
 from dscheck.traces.causality.columns import Columns
-from dscheck.traces.causality.versions.records import VERSION_FIELDS, ends_disagree, joined_ends, names_a_write
+from dscheck.traces.causality.versions.records import ends_disagree, joined_ends, names_a_write, with_versions
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS
@@ -78,8 +78,7 @@ class VersionedEvents:
         recorded = self.recorded
         has_function = self._at_either_end(marks_of(recorded, "function"))
         is_dropped = has_failed & (is_write | ~has_function)
-        has_field = np.logical_or.reduce([marks_of(recorded, field) for field in VERSION_FIELDS])
-        is_versioned = has_field & ~is_dropped
+        is_versioned = with_versions(recorded) & ~is_dropped
         indices = columns.index[is_versioned[columns.index]].tolist()
         return dict(zip(indices, recorded.events_at(indices), strict=True))
 

@@ -33,8 +33,7 @@ from dscheck.traces.causality.recorded_order import OWN_IDS
 from dscheck.traces.causality.verified import Verified, doubtful
 from dscheck.traces.causality.versions.checker import VersionResult, check_versions
 from dscheck.traces.causality.versions.operations import paired_operations
-from dscheck.traces.causality.versions.records import VERSION_FIELDS, unknown_functions
-from dscheck.traces.events.arrays import np
+from dscheck.traces.causality.versions.records import unknown_functions, with_versions
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
@@ -80,7 +79,7 @@ def _versions_without_key(trace: Trace) -> int:
 
     A delivery inherits the key of its send, and the two events of an operation share their key.
     """
-    versioned = np.logical_or.reduce([marks_of(trace.events, name) for name in VERSION_FIELDS])
+    versioned = with_versions(trace.events)
     has_key = marks_of(trace.events, "key")
     if not (versioned & has_key).any() or not (versioned & ~has_key).any():
         return 0
@@ -132,7 +131,7 @@ def _copy_shown_by(trace: Trace, delivery: int) -> int:
 
 def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     """Check the versions. `arrived` maps deliveries to chosen copies; the default is the earliest possible copy."""
-    if not any(marks_of(trace.events, name).any() for name in VERSION_FIELDS):
+    if not with_versions(trace.events).any():
         return VersionResult(None, 0)
     columns, matching = columns_of(trace), matching_of(trace)
     copies = {}  # the chosen send of each delivery whose id one node sends repeatedly

@@ -9,7 +9,7 @@ from functools import lru_cache
 from itertools import compress
 
 from dscheck.traces.causality.versions.comparison import Version, at_most
-from dscheck.traces.events.arrays import np
+from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.history import READ
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
@@ -19,6 +19,11 @@ VERSION_FIELDS = ("version", "dot", "context", "siblings")
 WRITES = frozenset(
     {"write", "w", "put", "set", "store", "append", "add", "insert", "upsert", "cas", "update", "delete", "remove"}
 )
+
+
+def with_versions(events: Sequence[Event]) -> Marks:
+    """Return a mask of the events that have a version field."""
+    return np.logical_or.reduce([marks_of(events, name) for name in VERSION_FIELDS])
 
 
 def ends_disagree(call: Event, end: Event, joined: tuple[Event, Event]) -> bool:
@@ -141,7 +146,7 @@ def names_a_read(function: str | None) -> bool:
 
 def unknown_functions(events: Sequence[Event], invocations: Mapping[int, int]) -> list[str]:
     """Return the names in `f` of versioned events that denote neither a write nor a read. They are taken for reads."""
-    marked = np.logical_or.reduce([marks_of(events, name) for name in VERSION_FIELDS]) & ~kinds_of(events, ("recv",))
+    marked = with_versions(events) & ~kinds_of(events, ("recv",))
     completions, calls = list(invocations), list(invocations.values())
     marked[calls] = marked[completions] = marked[calls] | marked[completions]
     recorded = set(compress(column_of(events, "function"), marked))

@@ -119,9 +119,9 @@ class Writes:
                     return False
         return True
 
-    def summarises(self, key: Key, version: Version | None, parts: Sequence[Version]) -> bool:
+    def summarises(self, key: Key, version: Version, parts: Sequence[Version]) -> bool:
         """Return whether a plain vector is only the merge of several versions, and not that of a write."""
-        if version is None or version.dot is not None or len(parts) < 2 or not is_merge_of(version.vector, parts):
+        if version.dot is not None or len(parts) < 2 or not is_merge_of(version.vector, parts):
             return False
         written = (self.written_as(key, entry) for entry in nonzero(version.vector))
         return not any(at_most(version, one) for one in (*parts, *written))
