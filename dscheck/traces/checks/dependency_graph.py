@@ -33,14 +33,7 @@ from dscheck.traces.checks.histories import (
 )
 from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.history import (
-    FAILED,
-    INDETERMINATE,
-    OK,
-    TRANSACTION,
-    OperationTable,
-    history_of,
-)
+from dscheck.traces.events.history import FAILED, INDETERMINATE, TRANSACTION, OperationTable, history_of
 from dscheck.traces.finding import (
     Evidence,
     Omission,
@@ -133,12 +126,12 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
 
                 verdicts = RepeatedValues(table, values, session_order=session_order).decide(level, seconds)
             else:
-                known = Dependencies(observations, (table.outcomes == OK).tolist())
+                known = Dependencies(observations)
                 if trace.header.gaps and {read.name for read in known.invalid_reads} == {UNWRITTEN_VALUE}:
                     return unknown(CHECK, FindingKind.GAPS, _MISSING_WRITER)
                 del observations  # the lists that were read take most of the memory
                 verdicts = Verdicts(session_order=session_order)
-                verdicts.decide(known, table, level, seconds)
+                verdicts.decide(known, level, seconds)
     except Untraceable as error:
         data = {"repeated values": True} if isinstance(error, RepeatedValue) else {}
         return unknown(

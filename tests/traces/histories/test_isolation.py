@@ -16,7 +16,6 @@ from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.event import TraceHeader
 from dscheck.traces.events.history import history_of
 from dscheck.traces.histories.isolation import origin_search
-from dscheck.traces.histories.isolation.observations import transactions_of
 from dscheck.traces.histories.isolation.origins import Origins
 from dscheck.traces.histories.isolation.session_order import SessionOrder
 from dscheck.traces.options import ISOLATION_LEVELS, VerifyOptions
@@ -644,6 +643,6 @@ REPEATED_VALUES = {
 @pytest.mark.parametrize(("text", "level", "processes", "exists"), REPEATED_VALUES.values(), ids=REPEATED_VALUES)
 def test_origins_of_repeated_values_exist_only_if_the_level_holds(text, level, processes, exists):
     table = history_of(parsed(text, processes).events)
-    origins = Origins(table, list(transactions_of(table)), {})
+    origins = Origins(table, {})
     sessions = SessionOrder(table) if processes else None
-    assert (origin_search.find_attribution(origins, table, sessions, level, None) is not None) is exists
+    assert (origin_search.find_attribution(origins, sessions, level, None) is not None) is exists

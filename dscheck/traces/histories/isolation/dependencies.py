@@ -6,9 +6,10 @@ of its writes was read. Otherwise it is left out, which can only remove anomalie
 """
 
 from array import array
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable
 
 from dscheck.base.record import record
+from dscheck.traces.events.history import OK
 from dscheck.traces.histories.isolation.anomalies import (
     NO_STEP,
     NOBODY,
@@ -67,13 +68,14 @@ class Dependencies:
         Untraceable: a list is read as something else, or a value may come from an unrecorded transaction.
     """
 
-    def __init__(self, observations: Observations, succeeded: Sequence[bool]) -> None:
+    def __init__(self, observations: Observations) -> None:
         if observations.repeated is not None:
             raise observations.repeated
         self._unrecorded = observations.unrecorded
         self.keys = list(observations.keys)
-        self.committed = list(succeeded)
-        self.nodes = len(succeeded)
+        self.table = observations.table
+        self.committed: list[bool] = (self.table.outcomes == OK).tolist()
+        self.nodes = len(self.table)
         self.edges = array("i")
         self.initial_reads = array("i")
         self.writers: list[list[int]] = []

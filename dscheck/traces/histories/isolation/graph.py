@@ -55,6 +55,7 @@ class LevelGraph:
     """A graph in which the commit of each transaction is the node with the transaction's number.
 
     Attributes:
+        budget: is charged for all work on this graph, also by the searches.
         edges: the initial edges, as rows of the first fields of `Edge`.
         snapshot_offset: the distance from a commit node to its snapshot node; 0 if they are the same.
         times: an estimate of when each node happened, which the topological order follows where it can.
@@ -65,8 +66,8 @@ class LevelGraph:
     def __init__(
         self, known: Dependencies, edges: Matrix, times: Numbers, budget: WorkBudget, snapshot_offset: int = 0
     ) -> None:
-        self._known = known
-        self._budget = budget
+        self.known = known
+        self.budget = budget
         self._transactions = len(known.committed)
         self.snapshot_offset = snapshot_offset
         self.times = times
@@ -117,7 +118,7 @@ class LevelGraph:
 
     def extended(self, edges: Sequence[Matrix], times: Numbers) -> LevelGraph:
         """Return a graph of the initial edges and some more, sorted by new times."""
-        return LevelGraph(self._known, np.concatenate([self.edges, *edges]), times, self._budget, self.snapshot_offset)
+        return LevelGraph(self.known, np.concatenate([self.edges, *edges]), times, self.budget, self.snapshot_offset)
 
     def cycles(self) -> Iterator[list[Edge]]:
         """Yield cycles among the initial edges; at least one if there is any. Call this before `add`."""
@@ -140,7 +141,7 @@ class LevelGraph:
                 while cycle[-1].source != edge.target:
                     cycle.append(self._edge(reached[cycle[-1].source]))
                 return cycle[::-1]
-            self._budget.spend((high - low) // 4)
+            self.budget.spend((high - low) // 4)
             for index, node in enumerate(sorted(self.order[low : high + 1], key=reached.__contains__), low):
                 self.order[index] = node
                 self.position[node] = index
@@ -167,7 +168,7 @@ class LevelGraph:
                 (self._targets[index], index) for index in known if index not in self._backward
             ]
             outgoing += [(edge.target, edge) for edge in self._added.get(node, ())]
-            self._budget.spend(2 + len(outgoing) // 2)
+            self.budget.spend(2 + len(outgoing) // 2)
             for target, edge in outgoing:
                 if target not in reached and self.position[target] <= limit:
                     reached[target] = edge
@@ -185,7 +186,7 @@ class LevelGraph:
         return node - self.snapshot_offset if node >= self.snapshot_offset else node
 
     def _key(self, index: int) -> Hashable:
-        return None if index == _NO_KEY else self._known.keys[index]
+        return None if index == _NO_KEY else self.known.keys[index]
 
     def dependencies_of(self, cycle: Sequence[Edge]) -> Cycle:
         """Translate a cycle of nodes to a cycle of transactions."""

@@ -9,7 +9,7 @@ from typing import ClassVar
 
 from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import Matrix, Numbers, np
-from dscheck.traces.events.history import OK, OperationTable
+from dscheck.traces.events.history import OK
 from dscheck.traces.histories.isolation.anomalies import Anomaly, Cycle, Relation, cycle_name, mildness
 from dscheck.traces.histories.isolation.dependencies import EDGE_WIDTH, Dependencies
 from dscheck.traces.histories.isolation.graph import LevelGraph, edge_rows
@@ -32,11 +32,9 @@ class Level(ABC):
         graph: if the level is satisfied, its topological order is a valid commit order.
     """
 
-    def __init__(
-        self, known: Dependencies, table: OperationTable, sessions: SessionOrder | None, budget: WorkBudget
-    ) -> None:
+    def __init__(self, known: Dependencies, sessions: SessionOrder | None, budget: WorkBudget) -> None:
         self._known = known
-        self._table = table
+        self._table = table = known.table
         self._sessions = sessions
         self._budget = budget
         edges = np.array(known.edges, np.int32).reshape(-1, EDGE_WIDTH)
@@ -80,7 +78,7 @@ class ReadCommitted(Level):
     def _implied_violation(self) -> Anomaly | None:
         if self._visibility is None:
             return None
-        return self._visibility(self.graph, self._known, self._sessions, self._budget).violation()
+        return self._visibility(self.graph, self._sessions).violation()
 
 
 class ReadAtomic(ReadCommitted):
@@ -106,21 +104,21 @@ class Serializable(Level):
         # search that costs about as much as a round is tried before the first round, and again before the last ones.
         with suppress(BudgetExhausted):
             return self._search(_MIN_TRIAL_WORK + _TRIAL_WORK_PER_EDGE * self.graph.size)
-        pruning = Pruning(self.graph, self._known.open_versions, self._budget)
+        pruning = Pruning(self.graph)
         self.graph = pruning.run(min_new_edges=self.graph.size // 50)
         if not pruning.contradiction:
             with suppress(BudgetExhausted):
                 return self._search(_MIN_TRIAL_WORK + 2 * _TRIAL_WORK_PER_EDGE * self.graph.size)
             self.graph = pruning.run()
         if pruning.contradiction:
-            return VersionOrderSearch(self.graph, self._known.open_versions, self._budget).refute(pruning.contradiction)
+            return VersionOrderSearch(self.graph).refute(pruning.contradiction)
         return self._search_with_repairs()
 
     def _search_with_repairs(self) -> Cycle | None:
         """Let the local search, which can only find an order, take ever longer turns with the systematic one."""
         from dscheck.traces.histories.isolation.order_repair import OrderRepair
 
-        repair = OrderRepair(self.graph, self._known.open_versions, self._budget)
+        repair = OrderRepair(self.graph)
         if not repair.is_available:
             return self._search(inf)
         work = 1 + _TRIAL_WORK_PER_EDGE * self.graph.size
@@ -132,7 +130,7 @@ class Serializable(Level):
 
     def _search(self, max_work: float) -> Cycle | None:
         try:
-            return VersionOrderSearch(self.graph, self._known.open_versions, self._budget, max_work).run()
+            return VersionOrderSearch(self.graph, max_work).run()
         finally:
             self.graph.remove_added()
 

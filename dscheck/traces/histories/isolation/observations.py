@@ -87,6 +87,7 @@ class Observations:
     """
 
     def __init__(self, table: OperationTable, transactions: Iterable[Steps], initial: Mapping[Hashable, Any]) -> None:
+        self.table = table
         self._initial = initial
         self.keys: dict[Hashable, KeyObservations] = {}
         self.invalid_reads: list[InvalidRead] = []

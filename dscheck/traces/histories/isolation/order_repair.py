@@ -7,13 +7,11 @@ transactions until no two versions of a key conflict.
 Nothing here is trusted. The result only sorts the graph, whose order `VersionOrderSearch` then checks.
 """
 
-from collections.abc import Sequence
 from typing import Any
 
 from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.histories.isolation.anomalies import Relation
-from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import LevelGraph, VersionColumns
 from dscheck.traces.native.library import native_library
 from dscheck.traces.native.order_repair import NativeRepair
@@ -31,13 +29,14 @@ class OrderRepair:
         is_available: the runtime is there, and no key has too many versions to compare them all.
     """
 
-    def __init__(self, graph: LevelGraph, open_versions: Sequence[OpenVersions], budget: WorkBudget) -> None:
+    def __init__(self, graph: LevelGraph) -> None:
         self._graph = graph
-        self._budget = budget
+        self._budget = graph.budget
         self._search = None
+        open_versions = graph.known.open_versions
         comparisons = sum(len(one.readers) ** 2 for one in open_versions)
         if 0 < comparisons < _MAX_COMPARISONS_PER_ROUND // 2 and (library := native_library()) is not None:
-            order = np.array(graph.extended([], _ranks_by_reads(graph, budget)).order)
+            order = np.array(graph.extended([], _ranks_by_reads(graph)).order)
             versions, offset = VersionColumns(open_versions), graph.snapshot_offset
             edges = graph.edges[:, 0], graph.edges[:, 1]
             reads = np.repeat(np.arange(len(versions.keys)), versions.read_counts), versions.readers + offset
@@ -59,14 +58,14 @@ class OrderRepair:
         return self._graph.extended([], np.argsort(self._search.order))
 
 
-def _ranks_by_reads(graph: LevelGraph, budget: WorkBudget) -> Numbers:
+def _ranks_by_reads(graph: LevelGraph) -> Numbers:
     """Rank the nodes so that readers closely follow their writers. Groups that no read connects do not interleave."""
     count = graph.snapshot_offset or len(graph.order)
     reads = graph.edges[graph.edges[:, 2] == Relation.WR]
     writers, readers = reads[:, 0], reads[:, 1] - graph.snapshot_offset
     groups = _components(writers, readers, count)
     # The largest group goes last: its initial reads hold back the others only briefly.
-    order = np.lexsort((_fitted_times(writers, readers, count, budget), groups, np.bincount(groups)[groups]))
+    order = np.lexsort((_fitted_times(writers, readers, count, graph.budget), groups, np.bincount(groups)[groups]))
     ranks: Numbers = np.argsort(order)[np.arange(len(graph.order)) % count]
     return ranks
 

@@ -11,7 +11,7 @@ from math import inf
 
 from dscheck.base import smt
 from dscheck.base.limits import BudgetExhausted, Deadline, DeadlineExceeded
-from dscheck.traces.events.history import FAILED, NEVER, OK, OperationTable
+from dscheck.traces.events.history import FAILED, NEVER, OK
 from dscheck.traces.histories.isolation.anomalies import NOBODY
 from dscheck.traces.histories.isolation.origins import Attribution, Origins, Read
 from dscheck.traces.histories.isolation.session_order import SessionOrder
@@ -27,13 +27,12 @@ class TooLarge(Exception):
 
 
 def find_attribution(
-    origins: Origins, table: OperationTable, sessions: SessionOrder | None, level: IsolationLevel, seconds: float | None
+    origins: Origins, sessions: SessionOrder | None, level: IsolationLevel, seconds: float | None
 ) -> Attribution | None:
     """Return origins under which the level is satisfied, or None if there are none.
 
     Args:
         origins: of a history in which every read has a possible origin.
-        table: its transactions.
         sessions: the session order, if it is required.
         level: the level to satisfy.
         seconds: the CPU time for the search; None for a small, fixed amount of work.
@@ -42,9 +41,10 @@ def find_attribution(
         TooLarge: the formula would be too large.
         BudgetExhausted: the time or the work ran out.
     """
+    table = origins.table
     if len(table.effective) > MAX_TRANSACTIONS:
         raise TooLarge
-    statements = list(islice(_Formula(origins, table, sessions, level).statements(), _MAX_STATEMENTS + 1))
+    statements = list(islice(_Formula(origins, sessions, level).statements(), _MAX_STATEMENTS + 1))
     if len(statements) > _MAX_STATEMENTS:
         raise TooLarge
     solver = smt.new_core_solver(smt.new_context(), rlimit=_QUICK_RESOURCES if seconds is None else 0)
@@ -71,13 +71,11 @@ def find_attribution(
 class _Formula:
     """The constraints of one level. Commit times are positive, so a cut at 0 gives the initial state."""
 
-    def __init__(
-        self, origins: Origins, table: OperationTable, sessions: SessionOrder | None, level: IsolationLevel
-    ) -> None:
+    def __init__(self, origins: Origins, sessions: SessionOrder | None, level: IsolationLevel) -> None:
         self._origins = origins
-        self._table = table
+        self._table = origins.table
         self._level = level
-        self._transactions: list[int] = (table.outcomes != FAILED).nonzero()[0].tolist()
+        self._transactions: list[int] = (origins.table.outcomes != FAILED).nonzero()[0].tolist()
         self._session_pairs = [pair for pair in (sessions.pairs if sessions else ()) if pair[1] in self._transactions]
         self._writers = sorted({writer for updates in origins.updates.values() for writer in updates})
         self._list_numbers = {key: number for number, key in enumerate(origins.updates) if key in origins.lists}

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from dscheck.base.record import record
 from dscheck.traces.events.history import FAILED, OK, OperationTable
 from dscheck.traces.histories.isolation.anomalies import NOBODY
-from dscheck.traces.histories.isolation.observations import UNTRACED_READ, Steps, as_list
+from dscheck.traces.histories.isolation.observations import UNTRACED_READ, Steps, as_list, transactions_of
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.registers import reads_as
 from dscheck.traces.histories.models.transactions import initial_value_of
@@ -68,9 +68,10 @@ class Origins:
         Untraceable: a list is read as something else.
     """
 
-    def __init__(self, table: OperationTable, transactions: Sequence[Steps], initial: Mapping[Hashable, Any]) -> None:
+    def __init__(self, table: OperationTable, initial: Mapping[Hashable, Any]) -> None:
+        self.table = table
         self._initial = initial
-        self._labelled = [list(steps or ()) for steps in transactions]
+        self._labelled = [list(steps or ()) for steps in transactions_of(table)]
         self._labels: dict[tuple[Hashable, Hashable], list[Label]] = {}  # by key and value
         self._aborted: dict[tuple[Hashable, Hashable], Label] = {}
         self.updates: dict[Hashable, dict[int, list[Label]]] = {}

@@ -10,13 +10,9 @@ estimated from the edges, because the lines of a history without timestamps may 
 Tan et al., *Cobra* (OSDI 2020); Huang et al., *Efficient Black-box Checking of Snapshot Isolation* (VLDB 2023).
 """
 
-from collections.abc import Sequence
-
-from dscheck.base.limits import WorkBudget
-from dscheck.traces.events.arrays import Marks, Matrix, Numbers, np
+from dscheck.traces.events.arrays import Marks, Matrix, Numbers, np, ranges
 from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, NOBODY, Relation
-from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import Choice, LevelGraph, VersionColumns, edge_rows
 
 _WINDOW = 8192  # nodes; reachability takes one bit per node for each of them
@@ -30,11 +26,10 @@ class Pruning:
         contradiction: choices that are each necessary in the pruned graph, but together close a cycle; or nothing.
     """
 
-    def __init__(self, graph: LevelGraph, open_versions: Sequence[OpenVersions], budget: WorkBudget) -> None:
+    def __init__(self, graph: LevelGraph) -> None:
         self._graph = graph.extended([], _estimated_times(graph))
         self.contradiction: list[Choice] = []
-        self._budget = budget
-        versions = VersionColumns(open_versions)
+        versions = VersionColumns(graph.known.open_versions)
         self._keys, self._writers, self._read_counts = versions.keys, versions.writers, versions.read_counts
         self._readers, self._steps = versions.readers, versions.steps
         self._ordered = np.empty(0, np.int64)  # the pairs of versions whose edges are in the graph
@@ -49,7 +44,7 @@ class Pruning:
             BudgetExhausted: the work budget ran out.
         """
         while True:
-            self._budget.spend(2 * self._graph.size + 2 * len(self._writers))
+            self._graph.budget.spend(2 * self._graph.size + 2 * len(self._writers))
             report_progress("pairs of versions ordered", len(self._ordered))
             edges = self._inferred_edges()
             if not len(edges):
@@ -72,9 +67,8 @@ class Pruning:
         self._ordered = np.concatenate([self._ordered, pairs])
         earlier, later = np.divmod(pairs, len(self._writers))
         keys, sources, targets = self._keys[earlier], self._writers[earlier], self._writers[later]
-        counts = self._read_counts[earlier]
-        pair = np.repeat(np.arange(len(pairs)), counts)
-        reads = np.arange(len(pair)) + (self._read_counts.cumsum()[earlier] - counts.cumsum())[pair]
+        read_ends = self._read_counts.cumsum()[earlier]
+        pair, reads = ranges(read_ends - self._read_counts[earlier], read_ends)
         is_foreign = self._readers[reads] != targets[pair]
         pair, reads = pair[is_foreign], reads[is_foreign]
         offset = self._graph.snapshot_offset

@@ -13,7 +13,7 @@ from dscheck.base.limits import BudgetExhausted, LimitReached
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import OK, OperationTable
 from dscheck.traces.histories.isolation.dependencies import Dependencies
-from dscheck.traces.histories.isolation.observations import Observations, RepeatedValue, transactions_of
+from dscheck.traces.histories.isolation.observations import Observations, RepeatedValue
 from dscheck.traces.histories.isolation.origin_search import MAX_TRANSACTIONS, TooLarge, find_attribution
 from dscheck.traces.histories.isolation.origins import Attribution, Origins
 from dscheck.traces.histories.isolation.session_order import SessionOrder
@@ -37,7 +37,7 @@ class RepeatedValues:
         self._table = table
         self._initial = initial
         self._sessions = SessionOrder(table) if session_order else None
-        self._origins = Origins(table, list(transactions_of(table)), initial)
+        self._origins = Origins(table, initial)
         self._example: Verdicts | None = None  # of the attribution that satisfies the most levels
         self._verdicts = Verdicts(session_order=session_order)
 
@@ -74,9 +74,8 @@ class RepeatedValues:
 
     def _check(self, attribution: Attribution | None, level: IsolationLevel, seconds: float) -> Verdicts:
         observations = Observations(self._table, self._origins.transactions(attribution), self._initial)
-        known = Dependencies(observations, (self._table.outcomes == OK).tolist())
         verdicts = Verdicts(session_order=self._sessions is not None)
-        verdicts.decide(known, self._table, level, seconds)
+        verdicts.decide(Dependencies(observations), level, seconds)
         return verdicts
 
     def _try(self, attribution: Attribution, level: IsolationLevel, seconds: float) -> None:
@@ -90,7 +89,7 @@ class RepeatedValues:
     def _search(self, level: IsolationLevel, seconds: float | None) -> None:
         if self._verdicts.satisfied[level] is not None:
             return
-        attribution = find_attribution(self._origins, self._table, self._sessions, level, seconds)
+        attribution = find_attribution(self._origins, self._sessions, level, seconds)
         if attribution is None:
             self._verdicts.record(level, holds=False)
         else:

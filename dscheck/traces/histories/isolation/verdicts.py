@@ -3,7 +3,6 @@
 from contextlib import suppress
 
 from dscheck.base.limits import BudgetExhausted, LimitReached, WorkBudget
-from dscheck.traces.events.history import OperationTable
 from dscheck.traces.histories.isolation.anomalies import Anomaly, InvalidRead, MissedWrite
 from dscheck.traces.histories.isolation.dependencies import Dependencies
 from dscheck.traces.histories.isolation.levels import LEVELS, level_forbidding
@@ -47,8 +46,9 @@ class Verdicts:
         rank = levels.index(level)
         self.satisfied.update(dict.fromkeys(levels[: rank + 1] if holds else levels[rank:], holds))
 
-    def decide(self, known: Dependencies, table: OperationTable, requested: IsolationLevel, seconds: float) -> None:
+    def decide(self, known: Dependencies, requested: IsolationLevel, seconds: float) -> None:
         """Decide one level within a time limit, and the others as far as a small budget allows."""
+        table = known.table
         if known.invalid_reads:
             # An aborted or duplicated element also makes lists incompatible, and is the better diagnosis.
             self.anomaly = min(
@@ -62,41 +62,34 @@ class Verdicts:
         work = _WORK_PER_LEVEL + _WORK_PER_TRANSACTION * len(table)
         if requested not in (STRICT, "read-committed"):
             # Real time leaves few version orders to try, and a success settles every level.
-            self._decide_level(STRICT, known, table, sessions, WorkBudget(work))
+            self._decide_level(STRICT, known, sessions, WorkBudget(work))
         if requested in _SEARCHED and sessions is None and self.satisfied[requested] is None:
             # Most stores keep session order, which prunes far more.
             budget = WorkBudget(work, min_seconds=seconds * _SHARE_OF_SESSIONS)
-            self._decide_level(requested, known, table, SessionOrder(table), budget)
-        self._decide_level(requested, known, table, sessions, WorkBudget(work, min_seconds=seconds))
+            self._decide_level(requested, known, SessionOrder(table), budget)
+        self._decide_level(requested, known, sessions, WorkBudget(work, min_seconds=seconds))
         with suppress(LimitReached, MemoryError):
             for level in reversed(list(self.satisfied)):
                 if level != requested:
-                    self._decide_level(level, known, table, sessions, WorkBudget(work))
-            self._replace_overstated_cycle(known, table, sessions, WorkBudget(work))
+                    self._decide_level(level, known, sessions, WorkBudget(work))
+            self._replace_overstated_cycle(known, sessions, WorkBudget(work))
 
-    def _replace_overstated_cycle(
-        self, known: Dependencies, table: OperationTable, sessions: SessionOrder | None, budget: WorkBudget
-    ) -> None:
+    def _replace_overstated_cycle(self, known: Dependencies, sessions: SessionOrder | None, budget: WorkBudget) -> None:
         """If the anomaly assumes a version order that even a satisfied level forbids, use the order of that level."""
         cycle = self.anomaly
         if cycle is None or isinstance(cycle, InvalidRead | MissedWrite) or not self.satisfied[level_forbidding(cycle)]:
             return
         violated = next(level for level, holds in self.satisfied.items() if holds is False)
-        graph = LEVELS[violated](known, table, sessions, budget).graph
+        graph = LEVELS[violated](known, sessions, budget).graph
         with suppress(BudgetExhausted):
-            self.anomaly = VersionOrderSearch(graph, known.open_versions, budget).cycle_of(self._commit_order) or cycle
+            self.anomaly = VersionOrderSearch(graph).cycle_of(self._commit_order) or cycle
 
     def _decide_level(
-        self,
-        name: IsolationLevel,
-        known: Dependencies,
-        table: OperationTable,
-        sessions: SessionOrder | None,
-        budget: WorkBudget,
+        self, name: IsolationLevel, known: Dependencies, sessions: SessionOrder | None, budget: WorkBudget
     ) -> None:
         if self.satisfied[name] is not None:
             return
-        level = LEVELS[name](known, table, sessions, budget)
+        level = LEVELS[name](known, sessions, budget)
         with suppress(BudgetExhausted):
             for violation in level.violations():
                 if sessions is not None and not self._session_order:

@@ -13,10 +13,9 @@ from collections.abc import Iterator, Sequence
 from itertools import count, pairwise
 from math import inf
 
-from dscheck.base.limits import BudgetExhausted, WorkBudget
+from dscheck.base.limits import BudgetExhausted
 from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, NOBODY, Cycle, Relation, mildness
-from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import Choice, Edge, LevelGraph
 
 _Guesses = frozenset[int]
@@ -26,13 +25,11 @@ _GUESSES_BETWEEN_REPORTS = 2_000
 class VersionOrderSearch:
     """One search on a graph whose known dependencies are acyclic. It may spend `max_work` units of the budget."""
 
-    def __init__(
-        self, graph: LevelGraph, open_versions: Sequence[OpenVersions], budget: WorkBudget, max_work: float = inf
-    ) -> None:
-        self._max_spent = budget.spent + max_work
+    def __init__(self, graph: LevelGraph, max_work: float = inf) -> None:
         self._graph = graph
-        self._budget = budget
-        self._readers = {versions.key: versions.readers for versions in open_versions}
+        self._budget = graph.budget
+        self._max_spent = graph.budget.spent + max_work
+        self._readers = {versions.key: versions.readers for versions in graph.known.open_versions}
         self._guess_numbers = count(1)
         self._reasons: dict[Choice, _Guesses] = {}  # the guesses that imply each current choice
         self._consequences: dict[int, list[Choice]] = {}  # for each guess, its own choice and those that it implied

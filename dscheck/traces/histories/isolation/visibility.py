@@ -13,10 +13,9 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 
-from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.arrays import Matrix, Numbers, np
 from dscheck.traces.histories.isolation.anomalies import NOBODY, Dependency, MissedWrite, Relation
-from dscheck.traces.histories.isolation.dependencies import EDGE_WIDTH, Dependencies
+from dscheck.traces.histories.isolation.dependencies import EDGE_WIDTH
 from dscheck.traces.histories.isolation.graph import Edge, LevelGraph, edge_rows, with_sessions_joined
 from dscheck.traces.histories.isolation.session_order import SessionOrder
 
@@ -31,13 +30,10 @@ class Visibility(ABC):
     The reads are numbered in the order of their transactions, and kept as columns. `NOBODY` wrote an initial version.
     """
 
-    def __init__(
-        self, graph: LevelGraph, known: Dependencies, sessions: SessionOrder | None, budget: WorkBudget
-    ) -> None:
+    def __init__(self, graph: LevelGraph, sessions: SessionOrder | None) -> None:
         self._graph = graph
-        self._known = known
+        self._known = known = graph.known
         self._sessions = sessions
-        self._budget = budget
         edges = np.array(known.edges, np.int32).reshape(-1, EDGE_WIDTH)
         initial = np.insert(np.array(known.initial_reads, np.int32).reshape(-1, 3), 0, NOBODY, axis=1)
         reads = np.concatenate([edges[edges[:, 2] == Relation.WR][:, [0, 1, 3, 4]], initial])
@@ -114,7 +110,7 @@ class Visibility(ABC):
                 writers = self._known.writers[key]
                 sources.update(dict.fromkeys(writers[: writers.index(writer)], (key, step)))
             sources[writer] = key, step
-        self._budget.spend(2 + len(sources))
+        self._graph.budget.spend(2 + len(sources))
         return sources
 
     def _read_dependency(self, writer: int, reader: int, read: tuple[int, int]) -> Dependency:
@@ -186,7 +182,7 @@ class CausalVisibility(Visibility):
         chains = self._chains(order)
         for first in range(0, len(chains), _CHAINS_PER_PASS):
             batch = chains[first : first + _CHAINS_PER_PASS]
-            self._budget.spend(4 * len(order) + len(batch) * len(self._reads) // 50)
+            self._graph.budget.spend(4 * len(order) + len(batch) * len(self._reads) // 50)
             clocks = np.zeros((len(order) + 1, len(batch)), np.int32)  # The last row is that of `NOBODY`.
             places = {one: (column, rank) for column, chain in enumerate(batch) for rank, one in enumerate(chain, 1)}
             for transaction in order:
