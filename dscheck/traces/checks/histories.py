@@ -227,9 +227,6 @@ def prepare(
     ignored = ignored_updates(chosen.updates, words, options)
     of_own_model = words_of(trace, options) if chosen.is_opaque else {}  # Its operations keep their recorded names.
     ignored |= chosen.updates & {word for word, name in of_own_model.items() if name in ignored}
-    if ignored:
-        history = history.changed(lambda operation: without_result(operation, ignored))
-        operations = history.effective
     assumed = assumptions_of(trace, options)
     if chosen is MULTI_REGISTER and assumed.value is not None and history.failed:
         # As in the dependency graph, even a failed append shows that a key holds a list.
@@ -241,25 +238,26 @@ def prepare(
             if any(name.lower() in DRAIN for name in history.select(history.outcomes == INDETERMINATE).functions()):
                 sentences.append("An indeterminate drain may explain any loss.")
             history = with_expanded_drains(history, words, stored, in_real_time=in_real_time)
+        if ignored:
             history = history.changed(lambda operation: without_result(operation, ignored))
-            operations = history.effective
+        operations = history.effective
         shapes = shapes_of(operations, chosen)
         parts, groups = partition(operations, chosen, assumed, shapes), shapes.groups
-        evidence = _evidence(history, groups, parts, ignored)
+        omissions = _omissions(history, groups, parts, ignored)
         if guesses_types(trace):
-            evidence = replace(evidence, omissions=(*evidence.omissions, *_confused_values(operations.distinct, parts)))
+            omissions += _confused_values(operations.distinct, parts)
         # Jepsen echoes arguments by convention.
         echoing = [] if _is_jepsen(trace) else _echoing_updates(groups, parts[0])
         if echoing and chosen is COUNTER:
-            doubts = _ambiguous_echoes(parts, in_real_time=in_real_time)
-            evidence = replace(evidence, omissions=(*evidence.omissions, *doubts))
+            omissions += _ambiguous_echoes(parts, in_real_time=in_real_time)
     except ValueError as error:
         return malformed(check, error)
     counts = _counts(history, groups, parts, ignored)
-    if counts.get("reads") == 0 and not evidence.omissions and not any(map(_tests_absence, parts)):
+    if counts.get("reads") == 0 and not omissions and not any(map(_tests_absence, parts)):
         reason = "No successful read returned a value, so the history tests nothing."
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
-        evidence = replace(evidence, omissions=(Omission(FindingKind.NO_READ, reason, remedy, Cause.VACUOUS),))
+        omissions.append(Omission(FindingKind.NO_READ, reason, remedy, Cause.VACUOUS))
+    evidence = Evidence(history.event_count, history.functions(), tuple(omissions))
     sentences.append(chosen.ignored_fields(groups.representatives))
     sentences += header_caveats(trace, has_initial=assumed.given, has_variables=chosen.has_variables)
     for word, name in of_own_model.items():
@@ -268,7 +266,7 @@ def prepare(
     if echoing:
         meaning = "counts" if chosen is COUNTER else "flags"
         sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
-    has_only_null = counts.get("reads") == 0 and not evidence.omissions
+    has_only_null = counts.get("reads") == 0 and not omissions
     # After a deletion, and in a test for a lost update, null is the very result that is expected.
     lacks_values = has_only_null and functions.isdisjoint(DELETE) and not has_refused_rival(history)
     if has_only_null and not lacks_values:
@@ -492,7 +490,9 @@ def without_result(operation: Operation, ignored: frozenset[str]) -> Operation:
     return replace(operation, result=None) if drop else operation
 
 
-def _evidence(history: OperationTable, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str]) -> Evidence:
+def _omissions(
+    history: OperationTable, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str]
+) -> list[Omission]:
     model = parts[0].object
     assumed = parts[0].assumed
     unchecked: dict[str, list[tuple[Operation, int]]] = {}
@@ -508,8 +508,7 @@ def _evidence(history: OperationTable, groups: Groups, parts: Sequence[Partition
     omissions += misread_results(history, ignored)
     if model in (MULTI_REGISTER, COUNTER) or isinstance(model, Cell):
         omissions += islice(unannounced_writes(history), 1)
-    functions = history.functions()
-    has_writes = any(name.lower() in WRITE | COMPARE for name in functions)
+    has_writes = any(name.lower() in WRITE | COMPARE for name in history.functions())
     may_see_list = any(
         isinstance(one.result, tuple) or one.function.lower() in COMPARE for one in groups.representatives
     )
@@ -519,7 +518,7 @@ def _evidence(history: OperationTable, groups: Groups, parts: Sequence[Partition
         omissions += islice(_extended_scalars(parts), 1)
     if isinstance(model, Lock) and model.ignored_fields(groups.representatives):
         omissions += islice(_unmatched_releases(parts), 1)
-    return Evidence(history.event_count, functions, tuple(omissions))
+    return omissions
 
 
 def misread_results(history: OperationTable, ignored: frozenset[str]) -> Iterator[Omission]:

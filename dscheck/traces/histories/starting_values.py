@@ -12,11 +12,11 @@ from itertools import islice, product
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.traces.events.history import COMPARE, NEVER, Operation, OperationTable
+from dscheck.traces.events.history import NEVER, Operation, OperationTable
 from dscheck.traces.events.recorded_values import Truth
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.models.object_type import Call
-from dscheck.traces.histories.models.registers import APPEND, EMPTY, WRITE
+from dscheck.traces.histories.models.registers import APPEND, EMPTY, written_values
 
 MAX_COMBINATIONS = 32
 _MAX_CHANCE_MATCH = 3  # characters with which unrelated strings may well end alike
@@ -34,13 +34,9 @@ class Writes:
         self._appended: dict[Hashable, set[Hashable]] = {}
         self._first_writes: dict[Hashable, dict[Hashable, Operation]] = {}  # by value and key
         for first in history.grouped_by("contents", "key").representatives:
-            function = first.function.lower()
-            if function in COMPARE and isinstance(first.argument, tuple):
-                for value in first.argument[1:]:
-                    self._add(self._values, first, value)
-            elif function in WRITE:
-                self._add(self._values, first, first.argument)
-            elif function in APPEND:
+            for value in written_values(first):
+                self._add(self._values, first, value)
+            if first.function.lower() in APPEND:
                 self._add(self._appended, first, first.argument)
 
     def _add(self, by_key: dict[Hashable, set[Hashable]], write: Operation, value: Hashable) -> None:

@@ -29,7 +29,7 @@ from dscheck.traces.histories.models.containers import (
 )
 from dscheck.traces.histories.models.locks import RELEASE
 from dscheck.traces.histories.models.object_type import Assumptions, Call, ObjectType
-from dscheck.traces.histories.models.registers import APPEND, DELETE, EMPTY, WRITE
+from dscheck.traces.histories.models.registers import APPEND, DELETE, EMPTY, written_values
 from dscheck.traces.histories.models.transactions import micro_operations, steps_in
 
 _MAX_INITIAL_COUNTS = 32  # Each needs a run of the check.
@@ -40,7 +40,7 @@ class Store:
 
     def __init__(self, history: CutHistory) -> None:
         self._history = history
-        self._writes = Counter((one.key, value) for one in history.operations for value in _written(one))
+        self._writes = Counter((one.key, value) for one in history.operations for value in written_values(one))
         self._repeating_keys = {key for (key, _), count in self._writes.items() if count > 1}
 
     def may_lack_write(self, blamed: Operation | None) -> bool:
@@ -93,13 +93,6 @@ class Store:
         if function in COMPARE and isinstance(operation.argument, tuple):
             value = operation.argument[0]
         return operation.outcome == "ok" and value not in EMPTY and (operation.key, value) not in self._writes
-
-
-def _written(operation: Operation) -> Sequence[Hashable]:
-    function = operation.function.lower()
-    if function in COMPARE and isinstance(operation.argument, tuple):
-        return operation.argument[1:]
-    return (operation.argument,) if function in WRITE else ()
 
 
 def of_lock(history: CutHistory) -> Trace:

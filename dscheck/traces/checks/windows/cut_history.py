@@ -60,13 +60,9 @@ class CutHistory:
         """Return the operations of some functions, in the order of their invocations."""
         return [one for one in self.operations if one.function.lower() in functions]
 
-    def positions(self, operation: Operation) -> list[int]:
-        """Return the positions of the invocation and, if there is one, the completion."""
-        return [at for at in (operation.call, self._ends[operation.call]) if at != OPEN]
-
     def without(self, operation: Operation) -> Changes:
         """Return the changes that remove an operation."""
-        return dict.fromkeys(self.positions(operation), ())
+        return {at: () for at in (operation.call, self._ends[operation.call]) if at != OPEN}
 
     def with_result(self, operation: Operation, result: object) -> Changes:
         """Return the change that gives a successful operation another result."""

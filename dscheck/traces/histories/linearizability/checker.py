@@ -9,15 +9,11 @@ turns if the runtime is missing or cannot express the model.
 import time
 from collections.abc import Sequence
 from math import inf
-from typing import TYPE_CHECKING
 
 from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.progress import report_progress
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
-
-if TYPE_CHECKING:
-    from dscheck.traces.histories.linearizability.search import LinearizationSearch
 
 MAX_NODES = 5_000_000
 NODES_BEFORE_NATIVE = 1_600
@@ -101,7 +97,6 @@ def _search_in_python(
     results: list[PartitionResult], max_nodes: int, budget: WorkBudget | None, deadline: float
 ) -> None:
     """Search in turns, until each partition is decided or has this many nodes, or until one is refuted."""
-    from dscheck.traces.histories.linearizability.problem import EncodedHistory
     from dscheck.traces.histories.linearizability.search import LinearizationSearch
 
     searches: dict[int, LinearizationSearch] = {}
@@ -109,36 +104,15 @@ def _search_in_python(
     while limit < max_nodes and (undecided := _undecided(results)):
         limit = min(max(limit * GROWTH_PER_TURN, NODES_IN_FIRST_TURN), max_nodes)
         for number in undecided:
-            part = results[number].part
-            search = searches.pop(number, None) or LinearizationSearch(EncodedHistory(part, budget))
+            search = searches.pop(number, None) or LinearizationSearch(results[number].part, budget)
             while search.verdict is None and search.nodes < limit and time.monotonic() < deadline:
                 before = search.nodes
                 search.run(min(NODES_BETWEEN_CLOCK_READS, limit - before))
                 total += search.nodes - before
                 if total % _NODES_BETWEEN_REPORTS < search.nodes - before:
                     report_progress("search nodes", total)
-            results[number] = _search_result(part, search)
+            results[number] = search.result()
             if search.verdict is False or time.monotonic() >= deadline:
                 return
             if search.verdict is None:
                 searches[number] = search
-
-
-def _search_result(part: Partition, search: LinearizationSearch) -> PartitionResult:
-    windows = search.problem.windows
-    last = _last_return_examined(search) if search.verdict is False else None
-    return PartitionResult(
-        part,
-        search.verdict,
-        "search",
-        order=search.witness(),
-        failing=None if last is None else windows[last].item,
-        nodes=search.nodes,
-        explained=len(windows) if search.verdict else max(search.deepest, 0),
-    )
-
-
-def _last_return_examined(search: LinearizationSearch) -> int:
-    """Return the last window that a failed search depended on. Pruning may look beyond the deepest one reached."""
-    targets = search.problem.targets[search.deepest] if search.problem.object.looks_ahead else ()
-    return max([search.deepest, *(target for target, _ in targets)])

@@ -3,7 +3,7 @@
 from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from itertools import islice
+from itertools import accumulate, islice
 
 from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import np
@@ -79,11 +79,7 @@ def final_states(part: Partition, order: Sequence[int], budget: WorkBudget, coun
 
 def _replay(part: Partition, calls: Sequence[Call]) -> Iterator[_States]:
     """Yield the initial state, and then the states after each call."""
-    states: _States = (part.initial,)
-    yield states
-    for call in calls:
-        states = part.after(states, call)
-        yield states
+    return accumulate(calls, part.after, initial=(part.initial,))
 
 
 def _state_text(model: ObjectType, state: State, call: Call | None) -> str:

@@ -12,8 +12,9 @@ from math import inf
 
 from dscheck.base.limits import WorkBudget
 from dscheck.base.record import record
+from dscheck.traces.events.packed_events import Numbering
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.models.object_type import Call, State
+from dscheck.traces.histories.models.object_type import Call
 
 _LOOK_AHEAD = 3  # the number of upcoming reads that must stay reachable
 _WORK_PER_ITEM = 8
@@ -45,16 +46,17 @@ class Window:
 class EncodedHistory:
     """The history of one object, with numbered calls and states and a memoized transition function."""
 
-    def __init__(self, part: Partition, budget: WorkBudget | None = None) -> None:
+    def __init__(self, part: Partition, budget: WorkBudget | None) -> None:
         self.budget = budget or WorkBudget()
         self.budget.spend(_WORK_PER_ITEM * len(part))
         self.object = part.object
         self.items = part.items
         self.calls, kinds = part.distinct_calls
-        self.states: list[State] = [part.initial]
         self.windows: list[Window] = []
         self.slots: list[int] = [0] * len(part)
-        self._state_number: dict[State, int] = {part.initial: 0}
+        self._state_numbers = Numbering()
+        self._states = self._state_numbers.known
+        self.initial = self._state_numbers[part.initial]
         self._next: list[dict[int, tuple[int, ...]]] = [{} for _ in self.calls]
         self._expiries = self.object.expiries(self.items, part.initial)
         self._kinds: list[int] = kinds.tolist()
@@ -69,9 +71,10 @@ class EncodedHistory:
         known = self._next[kind]
         successors = known.get(state)
         if successors is None:
-            before = self.states[state]
+            before = self._states[state]
             self.budget.spend(_WORK_PER_STEP + (len(before) // 4 if isinstance(before, tuple | frozenset) else 0))
-            successors = known[state] = tuple(map(self._number, self.object.step(before, self.calls[kind])))
+            after = self.object.step(before, self.calls[kind])
+            successors = known[state] = tuple(map(self._state_numbers.__getitem__, after))
         return successors
 
     @cached_property
@@ -95,7 +98,7 @@ class EncodedHistory:
             kinds.update(self._kinds[bisect_right(self._called, now) : bisect_left(self._called, until)])
             available = self._available[window, target] = [self.calls[kind] for kind in kinds if not self._keeps[kind]]
         self.budget.spend(_WORK_PER_STEP + len(available) // 4)
-        return self.object.reachable(self.states[state], self.calls[self.windows[target].kind], available)
+        return self.object.reachable(self._states[state], self.calls[self.windows[target].kind], available)
 
     def items_in(self, window: int, mask: int) -> Iterator[int]:
         """Yield the operations that occupy some slots in a window."""
@@ -104,12 +107,6 @@ class EncodedHistory:
             holders = self._holders[bit]
             yield holders[bisect_left(holders, now, key=self._called.__getitem__) - 1]
             mask ^= bit
-
-    def _number(self, state: State) -> int:
-        number = self._state_number.setdefault(state, len(self.states))
-        if number == len(self.states):
-            self.states.append(state)
-        return number
 
     def _make_windows(self, by_return: Sequence[int]) -> None:
         pending: dict[int, None] = {}

@@ -13,7 +13,10 @@ These rules prune the search:
 - A state is discarded if the model knows that it cannot lead to an upcoming read.
 """
 
+from dscheck.base.limits import WorkBudget
+from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
+from dscheck.traces.histories.linearizability.result import PartitionResult
 
 Node = tuple[int, int, int]  # returns passed, state, mask
 
@@ -21,8 +24,9 @@ Node = tuple[int, int, int]  # returns passed, state, mask
 class LinearizationSearch:
     """A resumable search. Call `run` until it returns a verdict."""
 
-    def __init__(self, problem: EncodedHistory) -> None:
-        self.problem = problem
+    def __init__(self, part: Partition, budget: WorkBudget | None) -> None:
+        self._part = part
+        self.problem = problem = EncodedHistory(part, budget)
         self.nodes = 0
         self.deepest = -1
         self.verdict: bool | None = None
@@ -31,7 +35,7 @@ class LinearizationSearch:
         self._in_reach: dict[tuple[int, int, int], bool] = {}
         self._least: dict[Node, list[int]] = {}
         self._end: Node | None = None
-        first = self._settled((0, 0, 0))
+        first = self._settled((0, problem.initial, 0))
         self._from[first] = None
         self._open = [first]
         if first[0] == len(problem.windows):
@@ -81,7 +85,25 @@ class LinearizationSearch:
             self.verdict = False
         return self.verdict
 
-    def witness(self) -> list[int]:
+    def result(self) -> PartitionResult:
+        """Return what the search has found so far."""
+        return PartitionResult(
+            self._part,
+            self.verdict,
+            "search",
+            order=self._witness(),
+            failing=self._last_return_examined() if self.verdict is False else None,
+            nodes=self.nodes,
+            explained=len(self.problem.windows) if self.verdict else max(self.deepest, 0),
+        )
+
+    def _last_return_examined(self) -> int:
+        """Return the last operation that a failed search depended on. Pruning may look beyond the deepest window."""
+        targets = self.problem.targets[self.deepest] if self.problem.object.looks_ahead else ()
+        last = max([self.deepest, *(target for target, _ in targets)])
+        return self.problem.windows[last].item
+
+    def _witness(self) -> list[int]:
         """Return the linearization that was found. It omits the optional operations that did not take effect."""
         if self._end is None:
             return []
@@ -91,7 +113,7 @@ class LinearizationSearch:
             moves.append(came)
             here, _ = came
         order: list[int] = []
-        self._settled((0, 0, 0), order)
+        self._settled((0, self.problem.initial, 0), order)
         for (passed, _, mask), moved in reversed(moves):
             order += self.problem.items_in(passed, mask ^ moved[2])
             self._settled(moved, order)

@@ -17,7 +17,6 @@ from dscheck.traces.events.arrays import grouped_order, np
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.native_search import NativeTrials
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.problem import EncodedHistory
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.search import LinearizationSearch
 
@@ -132,7 +131,7 @@ class _Shrinking:
             indices = np.sort([*required, *helpers])
             trial = self._part.select(indices)
             trial.ends[indices.searchsorted(helpers)] = NEVER
-            is_refuted = LinearizationSearch(EncodedHistory(trial, self._budget)).run(nodes) is False
+            is_refuted = LinearizationSearch(trial, self._budget).run(nodes) is False
         else:
             self._budget.spend(_WORK_PER_NATIVE_TRIAL + len(required))
             nodes *= _NATIVE_NODE_FACTOR

@@ -47,11 +47,6 @@ class Written(Enum):
         return self.value
 
 
-def initial_cell(value: Hashable) -> State:
-    """Return the state of a cell with the given initial value."""
-    return None if value in EMPTY else value
-
-
 def written_cell(value: Hashable) -> State:
     """Return the state of a cell after a write."""
     return Written.NIL if value is None else value
@@ -120,6 +115,14 @@ def ambiguous_comparison(initial: State, calls: Sequence[Call]) -> Hashable:
         return None
     missed = (swap.argument[0] for swap in swaps if swap.result is False)
     return next((old for old in missed if isinstance(old, str | int | float) and old != ""), None)
+
+
+def written_values(operation: Operation) -> Sequence[Hashable]:
+    """Return the value that a write or a compare-and-set tries to store, and none for another operation."""
+    function = operation.function.lower()
+    if function in COMPARE and isinstance(operation.argument, tuple):
+        return operation.argument[1:]
+    return (operation.argument,) if function in WRITE else ()
 
 
 def is_wildcard_read(operation: Operation, assumed: Assumptions) -> bool:

@@ -30,7 +30,6 @@ from dscheck.traces.histories.models.registers import (
     WRITE,
     append_function,
     appended,
-    initial_cell,
     keys_of_lists,
     reads_as,
     written_cell,
@@ -179,16 +178,6 @@ def _register(key: Hashable) -> Hashable:
     return key.lstrip(":") if isinstance(key, str) else key
 
 
-def _initial(assumed: Assumptions) -> State:
-    values = {} if assumed.value is None else assumed.value
-    if not isinstance(values, Mapping):
-        raise invalid_initial_value(assumed, "multi-register", 'a value for each register, such as {"x": 0}')
-    cells = frozenset((_register(frozen(key)), frozen(value)) for key, value in values.items())
-    if len(dict(cells)) < len(cells):
-        raise invalid_initial_value(assumed, "multi-register", 'one value for each register; "x" and ":x" are the same')
-    return cells
-
-
 def _steps(call: Call) -> tuple[MicroOperation, ...]:
     assert isinstance(call.argument, tuple)
     return call.argument
@@ -202,7 +191,7 @@ def _is_null_read(step: MicroOperation) -> bool:
 def _is_wildcard(step: MicroOperation, assumed: Assumptions) -> bool:
     if not (assumed.null_is_wildcard and _is_null_read(step)):
         return False
-    return dict(_initial(assumed)).get(step[1]) not in EMPTY
+    return dict(MULTI_REGISTER.initial(assumed)).get(step[1]) not in EMPTY
 
 
 def _without_read_values(steps: Sequence[MicroOperation]) -> list[MicroOperation]:
@@ -226,7 +215,7 @@ def transaction_caveats(transactions: OperationTable, assumed: Assumptions) -> I
     steps = (step for value in recorded if isinstance(value, list | tuple) for step in value)
     keys = dict.fromkeys(frozen(step[1]) for step in steps if isinstance(step, list | tuple) and len(step) == 3)
     yield from similar_keys(map(_register, keys))
-    given = {_spelling(key) for key, _ in _initial(assumed)}
+    given = {_spelling(key) for key, _ in MULTI_REGISTER.initial(assumed)}
     used = set(map(_spelling, keys)) if given else given
     if (unused := given - used) and (lacking := used - given):
         yield f"The initial value of `{min(unused)}` belongs to no key that is used, and `{min(lacking)}` has none."
@@ -260,7 +249,13 @@ class MultiRegister(ObjectType):
     needs_reads = True
 
     def initial(self, assumed: Assumptions) -> State:
-        return _initial(assumed)
+        values = {} if assumed.value is None else assumed.value
+        if not isinstance(values, Mapping):
+            raise invalid_initial_value(assumed, self.name, 'a value for each register, such as {"x": 0}')
+        cells = frozenset((_register(frozen(key)), frozen(value)) for key, value in values.items())
+        if len(dict(cells)) < len(cells):
+            raise invalid_initial_value(assumed, self.name, 'one value for each register; "x" and ":x" are the same')
+        return cells
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         registers = dict(state)
@@ -308,11 +303,11 @@ class MultiRegister(ObjectType):
         lists = keys_of_lists([(key, value) for function, key, value in steps if function == "read"])
         initial = assumed.value
         if isinstance(initial, Mapping):
-            given = dict(_initial(assumed))
+            given = dict(self.initial(assumed))
             spelled = {key: initial_value_of(key, given) for key in {key for _, key, _ in steps}}
             # For a key that is appended to, all empty values mean the same.
             extended = assumed.list_keys | {key for function, key, _ in steps if function == "append"}
-            spelled |= {key: initial_cell(spelled[key]) for key in extended & spelled.keys()}
+            spelled |= {key: None for key in extended & spelled.keys() if spelled[key] in EMPTY}
             initial = given | {key: value for key, value in spelled.items() if value is not None or key in given}
         return replace(assumed, value=initial, list_keys=lists)
 
