@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from heapq import merge
 from itertools import groupby, pairwise
-from typing import Any, NamedTuple, overload
+from typing import Any, NamedTuple
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks.replica_faults import (
@@ -152,7 +152,7 @@ def logs_of(trace: Trace, faults: Faults) -> list[ReplicatedLog]:
     return [ReplicatedLog(columns, rows) for rows in np.split(ordered, np.bincount(groups).cumsum()[:-1])]
 
 
-class Lane(Sequence[Applied]):
+class Lane:
     """Consecutive applications of one node."""
 
     def __init__(self, log: ReplicatedLog, rows: range) -> None:
@@ -162,12 +162,11 @@ class Lane(Sequence[Applied]):
     def __len__(self) -> int:
         return len(self.rows)
 
-    @overload
-    def __getitem__(self, at: int) -> Applied: ...
-    @overload
-    def __getitem__(self, at: slice) -> Lane: ...
-    def __getitem__(self, at: int | slice) -> Applied | Lane:
-        return Lane(self._log, self.rows[at]) if isinstance(at, slice) else self._log.applied(self.rows[at])
+    def __getitem__(self, at: int) -> Applied:
+        return self._log.applied(self.rows[at])
+
+    def __iter__(self) -> Iterator[Applied]:
+        return map(self._log.applied, self.rows)
 
     @property
     def ranks(self) -> Numbers:

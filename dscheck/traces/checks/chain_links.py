@@ -57,8 +57,7 @@ def links_of(decisions: Decisions) -> Links:
     claims = _Claims(decisions, parents)
     has_entry, has_parent = (decisions.is_numbered & (codes >= 0) for codes in (claims.entries, claims.parents))
     own = claims.compare(has_entry, has_parent, decisions.nodes.codes)
-    unlinked = has_parent & ~claims.is_linked
-    unlinked[list(decisions.withdrawals)] = False
+    unlinked = has_parent & ~claims.is_linked & ~decisions.is_withdrawn
     is_wanted = np.isin(claims.places, claims.places_before[unlinked], kind="table")
     across = claims.compare(has_entry & decisions.stands & is_wanted, unlinked, np.zeros_like(claims.places))
     return Links(has_parents=True, own=own, across=across, broken=claims.broken)
@@ -97,7 +96,7 @@ class _Claims:
         keys, firsts = dense_codes((owners[rows], decisions.groups.codes[rows] + 1, places))
         is_link = varying(keys, is_child.astype(np.int8), len(firsts))
         needs_look = varying(keys, np.concatenate((self.entries[entries], self.parents[children])), len(firsts))
-        is_withdrawn = np.isin(rows, list(decisions.withdrawals))
+        is_withdrawn = decisions.is_withdrawn[rows]
         needs_look[keys[is_withdrawn]] = True
         has_standing_entry = np.bincount(keys[~is_child & ~is_withdrawn], minlength=len(firsts)) > 0
         self.is_linked[children] = has_standing_entry[keys[is_child]]

@@ -9,7 +9,6 @@ Beside lines that mean `apply`, the index of a recovery is that of a snapshot, a
 
 from collections.abc import Iterator, Sequence
 from heapq import heappop, heappush
-from typing import NamedTuple
 
 from dscheck.traces.checks.replica_faults import End, Faults, end_of_recovery, of_group, recovered_index
 from dscheck.traces.checks.stated import Stated, has_meaning, marks_of_meaning
@@ -20,20 +19,13 @@ from dscheck.traces.events.stated_meanings import APPLY, DECIDE, stated_key
 from dscheck.traces.events.stated_values import text_of
 
 
-class Slot(NamedTuple):
-    """What is decided once. `instance` is its index: a number, a name, or None if there is only one decision."""
-
-    group: str | None
-    instance: int | str | None
-
-
 class Decisions(StatedColumns):
     """The decisions of a trace.
 
     Attributes:
         instances: the parsed indices, whose codes ascend with those that are integers.
         numbers: those integers.
-        slots: numbers the slots in the order of the trace.
+        slots: numbers what is decided once, a group and an index, in the order of the trace.
         withdrawals: by row, the recovery that withdraws its value.
         stands: the rows that have a value which is not withdrawn.
     """
@@ -53,19 +45,21 @@ class Decisions(StatedColumns):
         self.withdrawals: dict[int, Event] = {}
         self.has_recovered_index = any(recovered_index(fault) is not None for own in faults.values() for fault in own)
         if self.has_recovered_index and self.may_reorganize:
-            for node, group, rows in self._chains(self.is_numbered):
+            for node, group, rows in self._chains():
                 self._withdraw(rows, of_group(faults.get(node, ()), group))
-        self.stands: Marks = self.entries.codes >= 0
-        self.stands[list(self.withdrawals)] = False
+        self.is_withdrawn: Marks = np.zeros(len(self.at), bool)
+        self.is_withdrawn[list(self.withdrawals)] = True
+        self.stands: Marks = (self.entries.codes >= 0) & ~self.is_withdrawn
 
     def stated(self, row: int) -> Stated:
         """Return one decision."""
         columns = (self.nodes, self.groups, self.entries, self.logged_indices)
         return Stated(int(self.at[row]), *(value_at(column, row) for column in columns))
 
-    def slot_of(self, row: int) -> Slot:
-        """Return the slot of a decision."""
-        return Slot(value_at(self.groups, row), value_at(self.instances, row))
+    def instance_of(self, row: int) -> int | str | None:
+        """Return the parsed index of a decision: a number, a name, or None if there is only one decision."""
+        instance: int | str | None = value_at(self.instances, row)
+        return instance
 
     def nodes_of(self, chosen: Marks) -> list[str]:
         """Return the nodes of some rows."""
@@ -76,12 +70,10 @@ class Decisions(StatedColumns):
         ends: dict[str | None, list[End]] = {}
         if not self.is_numbered.all():
             return ends
-        is_kept = np.ones(len(self.at), bool)
-        is_kept[list(self.withdrawals)] = False
-        for node, group, rows in self._chains(self.is_numbered):
+        for node, group, rows in self._chains():
             faults = of_group(self._faults.get(node, ()), group)
             reached = [end for fault in faults if (end := end_of_recovery(fault, self.numbers))][-1:]
-            if len(kept := rows[is_kept[rows]]):
+            if len(kept := rows[~self.is_withdrawn[rows]]):
                 top = kept[self.instances.codes[kept].argmax()]
                 slot, logged = value_at(self.instances, top), value_at(self.logged_indices, top)
                 reached.insert(0, End(node, slot, logged, self._trace.events[int(self.at[top])], None))
@@ -98,9 +90,9 @@ class Decisions(StatedColumns):
         used = self.instances.codes[in_group]
         return bool(np.count_nonzero(np.bincount(used[used <= own.max()])) > np.count_nonzero(np.bincount(own)))
 
-    def _chains(self, chosen: Marks) -> Iterator[tuple[str, str | None, Numbers]]:
-        """Yield some rows for each node and group, in the order of the node."""
-        rows = np.flatnonzero(chosen)
+    def _chains(self) -> Iterator[tuple[str, str | None, Numbers]]:
+        """Yield the numbered rows of each node and group, in the order of the node."""
+        rows = np.flatnonzero(self.is_numbered)
         chains, _ = dense_codes((self.nodes.codes[rows], self.groups.codes[rows] + 1))
         ordered = rows[np.lexsort((self.seq[rows], chains))]
         for own in np.split(ordered, np.bincount(chains).cumsum())[:-1]:

@@ -9,23 +9,15 @@ new entry, and its replica has applied all the others.
 """
 
 from collections.abc import Hashable, Sequence
-from typing import NamedTuple
 
 
-class Numbering(NamedTuple):
-    """Where the stretches begin.
+def numbered(replicas: Sequence[Sequence[Sequence[Hashable]]]) -> tuple[list[list[int]], bool]:
+    """Place the stretches of each replica. Only the first stretch of a replica may be empty.
 
-    Attributes:
-        starts: for each replica, the index of the first entry of each stretch.
-        is_certain: a stretch that differs from the others at its start can lie nowhere else.
+    Returns:
+        For each replica, the index of the first entry of each stretch; and whether that is certain: a stretch that
+        differs from the others at its start can lie nowhere else.
     """
-
-    starts: list[list[int]]
-    is_certain: bool
-
-
-def numbered(replicas: Sequence[Sequence[Sequence[Hashable]]]) -> Numbering:
-    """Place the stretches of each replica. Only the first stretch of a replica may be empty."""
     codes: dict[Hashable, str] = {}
 
     def encoded(stretch: Sequence[Hashable]) -> str:
@@ -57,7 +49,7 @@ def numbered(replicas: Sequence[Sequence[Sequence[Hashable]]]) -> Numbering:
                 is_certain &= all(stretch[0] in known for stretch in unplaced)
             common += following[replica][len(common) - offset :]
         offsets[replica].append(offset)
-    return Numbering([[offset + 1 for offset in own] for own in offsets], is_certain)
+    return [[offset + 1 for offset in own] for own in offsets], is_certain
 
 
 def _next_that_fits(common: str, stretches: dict[int, str], ends: dict[int, int]) -> tuple[int, int] | None:
