@@ -19,12 +19,14 @@ from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.logs.meaning.detection.log_fields import is_role
+from dscheck.traces.logs.meaning.entries import LogEntry
 from dscheck.traces.logs.meaning.mapping.expressions import TIME_FIELDS
 from dscheck.traces.logs.meaning.mapping.field_mapping import FieldMapping
 from dscheck.traces.logs.meaning.mapping.log_pattern import SYNONYMS, text_fields
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.mapping.rules import OBJECT_FIELDS
 from dscheck.traces.logs.meaning.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
+from dscheck.traces.logs.meaning.shape_plans import RECORD, Parts
 from dscheck.traces.logs.meaning.vocabulary import ALIASES, EVENT_COLUMNS, OPERATION_COLUMNS, plain_name, rank_of_key
 from dscheck.traces.logs.readers.mapped.context import FileContext
 from dscheck.traces.logs.readers.mapped.reader import MappedReader
@@ -34,9 +36,9 @@ from dscheck.traces.logs.syntax.files.sources import LineBlock, Source
 from dscheck.traces.logs.syntax.long_cells import with_long_cells
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import TextRecord
-from dscheck.traces.logs.syntax.signals import STEP_KEY, resembles_event
+from dscheck.traces.logs.syntax.signals import STEP_KEY, may_report_loss, resembles_event
 from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
-from dscheck.traces.logs.syntax.times.time_bases import UNIT_OF_TIME
+from dscheck.traces.logs.syntax.times.time_bases import UNIT_OF_TIME, with_serial_date_doubt
 from dscheck.traces.logs.syntax.times.time_layouts import MONTH_NAMES
 from dscheck.traces.logs.syntax.times.timestamps import TIME_UNITS, UTC, TimeDefaults, parse_time, unix_unit
 
@@ -233,6 +235,7 @@ _Rows = Iterator[tuple[int, TextRecord]]
 # Chooses the lines of a block that are read. Its second argument says whether the next line begins a row.
 _Selection = Callable[[LineBlock, Callable[[], bool]], Iterator[tuple[int, str]]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
+_EXPONENT = lazy_pattern(r"\d[Ee]\+")  # A spreadsheet may have rounded such a number.
 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
 _COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")  # `term=2`, `vc.n1=3`, `vc={`
@@ -266,9 +269,7 @@ def has_mapped_column(head: str, mapping: FieldMapping) -> bool:
 
 def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the single execution in a table."""
-    from dscheck.traces.logs.readers.table_parts import parts_of_row
     from dscheck.traces.logs.syntax.rounded_ids import ID_FIELDS, RoundedIds
-    from dscheck.traces.logs.syntax.times.serial_dates import with_serial_date_doubt
 
     table = _table_of(source.head)
     mapping = mapping_of(options)
@@ -286,7 +287,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     _skip_title(source, table, reader.skipped)
     select = None
     if not mapping.is_partial and not borrows_unit:  # Only the rules then read the cells.
-        select = reader.copies(partial(parts_of_row, table.names, table.separator)).other_lines
+        select = reader.copies(partial(_parts_of_row, table.names, table.separator)).other_lines
     rows = _rows(source, table, reader.skipped, is_native=not reader.mapping.rules, select=select)
     rounded = RoundedIds()
     rows = rounded.watch(rows, {name for name, field in _read_columns(table, mapping) if field in ID_FIELDS})
@@ -314,6 +315,20 @@ def rows_of(source: Source, select: _Selection | None = None) -> _Rows:
     return _rows(
         source, _table_of(source.head), SkippedLines(source.name, permitted=True), is_native=False, select=select
     )
+
+
+def _parts_of_row(names: Sequence[str], separator: str, data: bytes) -> tuple[LogEntry, Parts] | None:
+    """Return the entry of a line with the cells that a `ShapePlan` copies, or None unless it is a plain row."""
+    line = data.decode()
+    try:
+        (cells,) = csv.reader([line], delimiter=separator, skipinitialspace=True, strict=True)
+    except csv.Error:
+        return None
+    may_be_header = any(map(str.isdigit, "".join(names)))  # Other digits could make the cells equal to the names.
+    if len(cells) != len(names) or may_be_header or may_report_loss(line) or _EXPONENT.search(line):
+        return None
+    row = TextRecord({name: cell.strip() for name, cell in zip(names, cells, strict=True) if name and cell.strip()})
+    return LogEntry(0, line, row), {(RECORD, name): cell for name, cell in row.items()}
 
 
 def _read_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:

@@ -37,8 +37,7 @@ from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, split_prefix, syslog_header
 from dscheck.traces.logs.syntax.shapes import VARYING
 from dscheck.traces.logs.syntax.skipped_lines import with_doubts_of_source
-from dscheck.traces.logs.syntax.times.serial_dates import with_serial_date_doubt
-from dscheck.traces.logs.syntax.times.time_bases import timing_of
+from dscheck.traces.logs.syntax.times.time_bases import timing_of, with_serial_date_doubt
 from dscheck.traces.logs.syntax.times.two_part_times import with_doubt_about_durations
 from dscheck.traces.logs.syntax.writer_labels import normalized
 from dscheck.traces.logs.templates.block_extraction import selected_records

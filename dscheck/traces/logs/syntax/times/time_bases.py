@@ -11,7 +11,7 @@ from itertools import pairwise
 from typing import Any
 
 from dscheck.base.record import record
-from dscheck.traces.account import about_times
+from dscheck.traces.account import Cause, DurationDoubt, Subject, about_times
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.durations import NANOSECONDS
@@ -25,6 +25,7 @@ from dscheck.traces.logs.syntax.times.timestamps import (
     LOCAL,
     NO_YEAR,
     SECOND,
+    SECONDS,
     TIME_UNITS,
     UNIX_SECONDS,
     UTC,
@@ -42,6 +43,7 @@ MINUTE = 60 * SECOND
 _ONE_ZONE = about_times("The timestamps name no time zone, so all nodes are assumed to use the same one.")
 _LEAP_YEAR = about_times("The dates are assumed to be in a leap year. For another, pass --year.")
 _MAX_TIME = (1 << 63) - 1
+_SERIAL_DAYS = range(32_874, 54_789)  # 1990 to 2049 in a spreadsheet's days since 1900, such as 45730.41668
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
 _ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
@@ -258,6 +260,20 @@ def depends_on_unit(trace: Trace) -> bool:
 def has_plain_times(trace: Trace) -> bool:
     """Return whether a trace has timestamps, and all were read as numbers that do not show their unit."""
     return bool(marks_of(trace.events, "time").any()) and not any(base.scale for base in trace.time_bases.values())
+
+
+def with_serial_date_doubt(trace: Trace, *, has_unit: bool) -> Trace:
+    """Add a doubt if the times were read as seconds by default, and all lie in the range of serial dates."""
+    if has_unit or all(base.scale != SECONDS for base in trace.time_bases.values()):
+        return trace
+    numbers = times_of(trace.events)[marks_of(trace.events, "time")] // SECOND
+    may_be_days = len(numbers) and int(numbers.min()) in _SERIAL_DAYS and int(numbers.max()) in _SERIAL_DAYS
+    if not may_be_days:
+        return trace
+    problem = f"The times in {trace.name}, from {numbers.min()} on, may be the days of a spreadsheet."
+    remedy = "Export that column in the format yyyy-mm-dd hh:mm:ss.000, or pass --time-unit s if they are seconds."
+    doubt = DurationDoubt(Cause.AMBIGUOUS, problem, remedy, Place(trace.name, 0), [Subject.TIMES])
+    return replace(trace, unparsed=(*trace.unparsed, doubt))
 
 
 def in_common_unit(traces: Sequence[Trace]) -> list[Trace]:
