@@ -90,38 +90,35 @@ class _OpenLine(NamedTuple):
     parts: list[str]
 
 
-class RecordJoiner:
-    """Puts each printed line into the first of its records. The others become blank, so all keep their numbers."""
+class RecordJoiner[Key]:
+    """Puts each printed line into the first of its records. The others become blank, so all keep their numbers.
+
+    A block of lines may have to wait for later ones, so it is returned with the key that its caller has given it.
+    """
 
     def __init__(self) -> None:
         self._open: dict[tuple[str, str], _OpenLine] = {}  # by container and package
-        self._held: deque[list[str]] = deque()  # the blocks since the oldest of those began
+        self._held: deque[tuple[Key, list[str]]] = deque()  # the blocks since the oldest of those began
 
-    def add(self, data: bytes) -> Iterator[bytes]:
-        """Take the next block of whole lines, and yield each block that is complete."""
-        if not self._open and not (may_have_records(data) and _may_have_parts(data)):
-            yield data
-            return
-        yield from map(_encoded, self.add_lines(data.decode().split("\n")))
+    def needs(self, data: bytes) -> bool:
+        """Return whether the next block of whole lines must be added. Any other is complete as it is."""
+        return bool(self._open) or (may_have_records(data) and _may_have_parts(data))
 
-    def add_lines(self, lines: list[str], container: str = "") -> Iterator[list[str]]:
-        """Like `add`, for the decoded lines of one container."""
-        self._held.append(lines)
+    def add(self, key: Key, lines: list[str], container: str = "") -> Iterator[tuple[Key, list[str]]]:
+        """Take the next block, whose lines are of one container, and yield each block that is complete."""
+        self._held.append((key, lines))
         for at, line in enumerate(lines):
             may_be_part = self._open or not line.endswith(_WHOLE_END) or line.endswith(_QUOTED_END)
             if may_be_part and (record := go_record(line)):
                 self._add_record(record, container, lines, at)
-        yield from self._complete_blocks()
+        while self._held and all(line.block is not self._held[0][1] for line in self._open.values()):
+            yield self._held.popleft()
 
-    def finish(self) -> Iterator[bytes]:
+    def finish(self) -> Iterator[tuple[Key, list[str]]]:
         """End the open lines, and yield the remaining blocks."""
-        return map(_encoded, self.finish_lines())
-
-    def finish_lines(self) -> Iterator[list[str]]:
-        """Like `finish`, after `add_lines`."""
         for stream in list(self._open):
             self._close(stream)
-        yield from self._complete_blocks()
+        yield from self._held
 
     def _add_record(self, record: GoRecord, container: str, lines: list[str], at: int) -> None:
         stream = (container, str(record.members.get("Package")))
@@ -141,14 +138,6 @@ class RecordJoiner:
         if len(parts) > 1:
             members = first.members | {OUTPUT: "".join(parts)}
             block[position] = first.prefix + json.dumps(members, separators=(",", ":"), ensure_ascii=False)
-
-    def _complete_blocks(self) -> Iterator[list[str]]:
-        while self._held and all(line.block is not self._held[0] for line in self._open.values()):
-            yield self._held.popleft()
-
-
-def _encoded(lines: list[str]) -> bytes:
-    return "\n".join(lines).encode(errors="backslashreplace")
 
 
 def _may_have_parts(data: bytes) -> bool:

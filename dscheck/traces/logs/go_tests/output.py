@@ -4,7 +4,6 @@ The other members of a record become the envelope of its line.
 """
 
 import re
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from json import JSONDecoder
 from typing import Any
@@ -146,14 +145,12 @@ class GoOutput:
 
 def _joined(lines: Iterable[LoggedLine]) -> Iterator[LoggedLine]:
     """Put each printed line into the first of its records, and leave the others blank."""
-    joiner = RecordJoiner()
-    waiting: deque[tuple[int, dict[str, Any]]] = deque()
+    joiner = RecordJoiner[tuple[int, dict[str, Any]]]()
     for number, envelope, line in lines:
-        waiting.append((number, envelope))
-        for (text,) in joiner.add_lines([line], envelope.get(CONTAINER, "")):
-            yield *waiting.popleft(), text
-    for (text,) in joiner.finish_lines():
-        yield *waiting.popleft(), text
+        for key, (text,) in joiner.add((number, envelope), [line], envelope.get(CONTAINER, "")):
+            yield *key, text
+    for key, (text,) in joiner.finish():
+        yield *key, text
 
 
 def _unescaped(text: str) -> str | None:
