@@ -42,11 +42,6 @@ def _imported(path: str) -> Any:
     return getattr(import_module(f"dscheck.traces.logs.readers.{module}"), name)
 
 
-def _reading_function(module: str, suffix: str = "") -> Callable[..., Iterable[Trace]]:
-    read: Callable[..., Iterable[Trace]] = _imported(f"{module}.read{suffix}")
-    return read
-
-
 @record
 class Reader:
     """A readable trace format.
@@ -69,11 +64,13 @@ class Reader:
 
     def read(self, source: Source, options: ReadOptions, why: str) -> Iterable[Trace]:
         """Return the executions in a source. `why` is the reason for choosing the format."""
+        module = self.module
+        lines = None
         if self.name in EXPORTS:  # Their messages form a service log or a text log.
             module = "text_log" if options.pattern or shared_mapping_of(options).pattern else "service_log"
-            return _reading_function(module)(source, options, why, self.name, exported_lines(self.name, options))
-        read = _reading_function(self.module, self.suffix)
-        return read(source, options, why, self.name, None) if self.name in LOG_FORMATS else read(source, options, why)
+            lines = exported_lines(self.name, options)
+        read: Callable[..., Iterable[Trace]] = _imported(f"{module}.read{self.suffix}")
+        return read(source, options, why, self.name, lines) if self.name in LOG_FORMATS else read(source, options, why)
 
 
 # Detection tries the readers in this order.

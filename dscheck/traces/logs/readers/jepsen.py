@@ -320,14 +320,9 @@ class _History:
         place = Place(self._file, 0)
         return finished(_drafted(operation, _node(operation, place), place))
 
-    def add_columns(self, columns: EventColumns) -> bool:
-        """Add many operations, and return whether that was possible."""
-        completed = (
-            numbered(columns, self._last_seq, self._pairing) if self._is_line_based and not self._unnamed else None
-        )
-        if completed is not None:
-            self.events.extend_columns(completed)
-        return completed is not None
+    def complete_columns(self, columns: EventColumns) -> EventColumns | None:
+        """Number many operations, if that is possible."""
+        return numbered(columns, self._last_seq, self._pairing) if self._is_line_based and not self._unnamed else None
 
     def finish(self, name: str, why: str) -> Trace:
         """Return the trace."""

@@ -276,12 +276,9 @@ class _NativeReader:
             return None
         return EventBuilder().event(record, Place(self._file, 0))
 
-    def add_columns(self, columns: EventColumns) -> bool:
-        """Add many events, and return whether that was possible."""
-        completed = self._builder.complete_columns(columns)
-        if completed is not None:
-            self.events.extend_columns(completed)
-        return completed is not None
+    def complete_columns(self, columns: EventColumns) -> EventColumns | None:
+        """Number many events, if that is possible."""
+        return self._builder.complete_columns(columns)
 
     def finish(self) -> tuple[Trace, ...]:
         """Return all executions."""

@@ -45,8 +45,8 @@ class BulkReader(Protocol):
     def template(self, text: str) -> Event | None:
         """Parse a template without changing the reader's state. Return None or raise `TraceError` if it is unusual."""
 
-    def add_columns(self, columns: EventColumns) -> bool:
-        """Add consecutive events. Return False, and change nothing, if they must be read one by one."""
+    def complete_columns(self, columns: EventColumns) -> EventColumns | None:
+        """Number the next events. Return None, and change nothing, if they must be read one by one."""
 
 
 def irregular_lines(
@@ -80,8 +80,11 @@ def irregular_lines(
             done = start + 1
             is_current = fields.items() <= reader.scanned_fields().items()  # A header may have changed them.
             is_long = len(reader.events) + end - done >= min_events
-            if is_current and is_long and reader.add_columns(scanned.columns(done, end, is_lossless=is_lossless)):
-                done = end
+            if is_current and is_long:
+                columns = reader.complete_columns(scanned.columns(done, end, is_lossless=is_lossless))
+                if columns is not None:
+                    reader.events.extend_columns(columns)
+                    done = end
         yield from scanned.lines(done, block.line_count)
 
 
