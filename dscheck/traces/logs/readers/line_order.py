@@ -9,7 +9,7 @@ from dataclasses import replace
 from itertools import compress, tee
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.arrays import distinct_numbers, np
+from dscheck.traces.events.arrays import distinct_numbers, groups_of, np
 from dscheck.traces.events.event import Event, Fact, Trace, TraceHeader
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, marks_of, nodes_in, packed, times_of
@@ -175,8 +175,7 @@ def _recount(backwards: PackedEvents, numbered: Mapping[str, Sequence[bool]]) ->
     """Recompute the default `seq` of a reversed log. Return False if a recorded one is then too low."""
     names, node = backwards.nodes()
     seq = backwards.numbers("seq").copy()
-    by_node = np.argsort(node, kind="stable")
-    for own in np.split(by_node, np.flatnonzero(np.diff(node[by_node])) + 1):
+    for own in groups_of(node, 1):
         if (name := names[node[own[0]]]) not in numbered:
             continue
         is_default = lacking_seq(numbered[name], len(own))

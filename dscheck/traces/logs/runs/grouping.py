@@ -30,14 +30,13 @@ from dscheck.traces.causality.versions.records import VERSION_FIELDS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place, QuietSource, Trace
 from dscheck.traces.events.packed_events import column_of, kinds_of, nodes_in, packed
-from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.logs.meaning.mapping.mapped_headers import with_located_mapping
 from dscheck.traces.logs.meaning.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.logs.readers.delimited import delimiter_of
 from dscheck.traces.logs.runs import Part
 from dscheck.traces.logs.runs.folders import by_system, is_one_stack, is_restart
 from dscheck.traces.logs.runs.namesakes import misnamed_writers, writers_in
-from dscheck.traces.logs.runs.parallel_logs import has_node_or_time, nodes_of, side_by_side
+from dscheck.traces.logs.runs.parallel_logs import has_node_or_time, nodes_of, own_nodes, side_by_side
 from dscheck.traces.logs.syntax.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.logs.syntax.files.input_files import (
     COMPRESSED_SUFFIXES,
@@ -151,14 +150,14 @@ class Runs:
                     apart = f"{file} holds {len(parts):,} executions"
                 elif compares_nodes and parts:
                     apart = _apart(parts[0], held, part_of_node, self.reading.run.files)
-            may_be_parallel = may_be_parallel and len(nodes_of(parts, _own_nodes)) <= 1
+            may_be_parallel = may_be_parallel and len(nodes_of(parts)) <= 1
             if self._is_presumed:  # Rules also read logs that are of no node, such as the outputs of two test suites.
                 may_be_parallel = may_be_parallel and all(map(has_node_or_time, parts))
             held += parts
             del parts
             if (apart and not may_be_parallel) or self._merge is False:
                 yield from self._each(held)
-        if apart and may_be_parallel and not unreadable and (groups := side_by_side(held, _own_nodes)):
+        if apart and may_be_parallel and not unreadable and (groups := side_by_side(held)):
             self.joins_parts = True
             first = held[0].file
             held.clear()
@@ -182,7 +181,7 @@ class Runs:
         if len(held) > 1:
             with limited():
                 unclear = _name_clock_entries(held)
-                has_one_node_each = all(len(_own_nodes(part.trace)) <= 1 for part in held)
+                has_one_node_each = all(len(own_nodes(part.trace)) <= 1 for part in held)
                 is_one_run = not compares_nodes or has_one_node_each or is_one_stack(held) or _are_linked(held)
         if is_one_run and self._name_writers_together(held, sources, lambda: chain(*map(runs_in, held_logs))):
             unclear = _name_clock_entries(held)
@@ -375,22 +374,13 @@ def _is_empty_file(source: str | Trace) -> bool:
     return False
 
 
-def _own_nodes(trace: Trace) -> Sequence[str]:
-    """Return the nodes that write to a file. A script's `node=n1 action=crash` is no line of n1."""
-    nodes = nodes_in(trace.events)
-    if not trace.node_logs:
-        return nodes
-    writers = writers_by_fields(trace)
-    return [node for node in nodes if node in writers]
-
-
 def _apart(part: Part, earlier: Sequence[Part], whose: dict[str, int], files: Sequence[str]) -> str:
     """Return why a file cannot join the earlier files, or an empty string.
 
     Args:
         whose: for each node, the index of the last part in which it appears. This call updates it.
     """
-    for node in _own_nodes(part.trace):
+    for node in own_nodes(part.trace):
         if node in whose and not is_restart(earlier[whose[node]], part, files):
             return f"{node} appears in {earlier[whose[node]].file} and in {part.file}"
         whose[node] = len(earlier)

@@ -13,7 +13,7 @@ from operator import itemgetter
 from typing import Any, NamedTuple
 
 from dscheck.base.record import record
-from dscheck.traces.events.arrays import Marks, Numbers, distinct_numbers, np
+from dscheck.traces.events.arrays import Marks, Numbers, distinct_numbers, groups_of, np
 from dscheck.traces.events.event import Fact, FileOrigins
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, times_of
@@ -93,7 +93,7 @@ def resolve_restarts(
     part = np.repeat(np.arange(len(sizes)), sizes)
     numbered, as_read, guessed, unordered = {}, {}, [], []
     clocks_restart = False
-    for of_node in _stretches(np.argsort(node, kind="stable"), node):
+    for of_node in groups_of(node, 1):
         if (name := names[node[of_node[0]]]) not in nodes:
             continue
         in_parts = _stretches(of_node, part)

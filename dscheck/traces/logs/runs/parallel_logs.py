@@ -12,23 +12,32 @@ of another.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import nodes_in
+from dscheck.traces.events.reported_faults import writers_by_fields
 from dscheck.traces.events.suites import Suite
 from dscheck.traces.logs.runs import Part
 from dscheck.traces.logs.syntax.service_logs.log_lines import FILE
 from dscheck.traces.logs.syntax.times.time_bases import time_range
 
-OwnNodes = Callable[[Trace], Sequence[str]]
-
 _REPEATED = lazy_pattern(r", line \d+\)\Z")  # ends a title that its file has had before
 
 
-def nodes_of(parts: Iterable[Part], own_nodes: OwnNodes) -> set[str]:
+def own_nodes(trace: Trace) -> Sequence[str]:
+    """Return the nodes that write to a file. A script's `node=n1 action=crash` is no line of n1."""
+    nodes = nodes_in(trace.events)
+    if not trace.node_logs:
+        return nodes
+    writers = writers_by_fields(trace)
+    return [node for node in nodes if node in writers]
+
+
+def nodes_of(parts: Iterable[Part]) -> set[str]:
     """Return the nodes that write some parts."""
     return {node for part in parts for node in own_nodes(part.trace)}
 
@@ -40,7 +49,7 @@ def has_node_or_time(part: Part) -> bool:
     return not (trace.events and is_named_by_file) or time_range(trace) is not None
 
 
-def side_by_side(parts: Sequence[Part], own_nodes: OwnNodes) -> dict[int, list[Part]]:
+def side_by_side(parts: Sequence[Part]) -> dict[int, list[Part]]:
     """Return the parts of each run by its number; none unless the logs are of different nodes, and are split alike.
 
     The lines before the first delimiter are run 0. A log without events joins every run, with its doubts.
@@ -59,7 +68,7 @@ def side_by_side(parts: Sequence[Part], own_nodes: OwnNodes) -> dict[int, list[P
             suites[part.file] = suite
             by_file[part.file].append(part)
             runs[suite.parts.index(part.trace.name) + 1 if part.trace.name in suite.parts else 0].append(part)
-    nodes = [node for own in by_file.values() for node in nodes_of(own, own_nodes)]
+    nodes = [node for own in by_file.values() for node in nodes_of(own)]
     ordered = dict(sorted(runs.items()))
     if not _are_split_alike(suites) or len(nodes) > len(set(nodes)) or not follow_each_other(ordered.values()):
         return {}

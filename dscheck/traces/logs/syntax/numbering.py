@@ -6,7 +6,7 @@ A completion belongs to the last invocation of its process, as in Knossos' `hist
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from dscheck.traces.events.arrays import Marks, Numbers, grouped_order, np
+from dscheck.traces.events.arrays import Marks, Numbers, grouped_order, groups_of, np
 from dscheck.traces.events.event import EventKind
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventColumns, PackedEvents
@@ -117,10 +117,10 @@ def in_new_order(of_nodes: Mapping[str, Sequence[bool]], events: PackedEvents, o
     if not any(of_nodes.values()):
         return {}
     names, node = events.nodes()
-    by_node, rank = np.argsort(node, kind="stable"), np.argsort(order)
+    rank = np.argsort(order)
     return {
         name: lacking_seq(of_nodes[name], len(own))[np.argsort(rank[own])].tolist()
-        for own in np.split(by_node, np.flatnonzero(np.diff(node[by_node])) + 1)
+        for own in groups_of(node, 1)
         if of_nodes.get(name := names[node[own[0]]])
     }
 
