@@ -5,7 +5,7 @@ from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.logs.meaning.entries import ORDER_KEYS, EntryReader, LogEntry
-from dscheck.traces.logs.meaning.node_logs import process_id
+from dscheck.traces.logs.meaning.node_logs import printed_process_id
 from dscheck.traces.logs.meaning.shape_plans import FIELD, RECORD, WRITER, Parts, ShapePlan
 from dscheck.traces.logs.meaning.thresholds import NEVER, fast_path
 from dscheck.traces.logs.syntax.fields import is_valid
@@ -67,7 +67,7 @@ class EntryParts:
             "time key": entry.time_key,
             "order": _order_keys(entry.native),
             "is prose": entry.is_prose,
-            "process": process_id(entry.record),
+            "process": printed_process_id(entry.record),
             WRITTEN_TIME: written_time(text) if TIME in envelope else None,
         }
         for group, members in ((RECORD, entry.record), (FIELD, entry.fields()), (WRITER, dict(entry.writer))):

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.logs.meaning.thresholds import AT_ONCE, NEVER, fast_path
@@ -71,3 +72,28 @@ def test_message_without_a_template_still_orders_events(tmp_path):
     path.write_text(f"{text('job 1 done node=a')}\n{text('sent node=a kind=send msg_id=1')}\n", "utf-8")
     (trace,) = RuleReader(read_rule_file(SourceFile("rules.dsc", ORDERS))).read([str(path)], None, ReadOptions())
     assert [event.kind for event in trace.events] == ["internal", "send"]
+
+
+@pytest.mark.parametrize(("process", "code"), [(4102, 0), (4101, 3)], ids=["replacement", "killed process"])
+def test_block_of_shapes_reads_a_process_id_in_brackets(process, code, tmp_path):
+    def turns(own, node):
+        return [(own, f"{node} takes the lock"), (own, f"{node} gives the lock")] * 5
+
+    printed = [*turns(4101, "n1"), (4101, "n1 takes the lock"), (900, "killed n1"), *turns(5101, "n2")]
+    printed += [*turns(4102, "n1"), *[(process, "n1 is busy")] * 3, *turns(5101, "n2")]
+    path = tmp_path / "app.log"
+    with path.open("w", encoding="utf-8") as file:
+        for second, (own, message) in enumerate(printed):
+            time = f"2025-03-14T10:00:{second:02}.250Z"
+            line = f"{time} INFO app [{own}] {message}\n"
+            print(json.dumps({"log": line, "stream": "stdout", "time": time}), file=file)
+    rules = tmp_path / "rules.dsc"
+    rules.write_text(
+        'event takes = "{node} takes the lock" as "lock=jobs hold=true"\n'
+        'event gives = "{node} gives the lock" as "lock=jobs hold=false"\n'
+        'event down = "killed {node}" as "action=crash"\n',
+        "utf-8",
+    )
+    for thresholds in (NEVER, AT_ONCE):
+        with fast_path(thresholds):
+            assert dscheck.verify(path, rules=rules).exit_code() == code
