@@ -3,20 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-__all__ = [
-    "Bytes",
-    "Marks",
-    "Matrix",
-    "Numbers",
-    "dense_codes",
-    "distinct_numbers",
-    "first_occurrences",
-    "grouped_order",
-    "groups_of",
-    "np",
-    "occurrence_numbers",
-    "ranges",
-]
+__all__ = ["np"]  # mypy exports an imported name only if it is listed here.
 
 # These only tell the reader what an array holds, since mypy does not read the stubs of NumPy; see pyproject.toml.
 type Numbers = Any  # signed integers
