@@ -12,9 +12,8 @@ from dscheck.traces.logs.meaning.detection.writers import GIVEN
 from dscheck.traces.logs.meaning.entries import Layout, LogEntry, Selection, all_lines
 from dscheck.traces.logs.meaning.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records
 from dscheck.traces.logs.meaning.entry_parts import EntryParts
-from dscheck.traces.logs.meaning.envelope_blocks import GoBlock
+from dscheck.traces.logs.meaning.envelope_blocks import GoBlock, needs_stripping, read_behind_prefixes
 from dscheck.traces.logs.meaning.plain_lines import Heads
-from dscheck.traces.logs.meaning.prefixed_blocks import needs_stripping, read_behind_prefixes
 from dscheck.traces.logs.meaning.shape_plans import ShapePlan, ShapePlans
 from dscheck.traces.logs.meaning.shaped_blocks import ShapedBlock
 from dscheck.traces.logs.meaning.thresholds import THRESHOLDS
