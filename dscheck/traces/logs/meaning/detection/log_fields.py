@@ -437,7 +437,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         other = nested | other
     if _has_zone(tuple(other)):
         _add_zone_to_timestamp(native, other)
-    if _has_day(tuple(other)) and aliases.get("timestamp") != TIME:
+    if not DAY_KEYS.isdisjoint(other) and aliases.get("timestamp") != TIME:
         _add_day_to_timestamp(native, other)
     native["other"] = other
     return native
@@ -481,11 +481,6 @@ def layout_of(records: Iterable[Mapping[str, Any]]) -> frozenset[str]:
 @lru_cache(maxsize=1024)
 def _has_zone(keys: tuple[str, ...]) -> bool:
     return not ZONE_KEYS.isdisjoint(map(normalized, keys))
-
-
-@lru_cache(maxsize=1024)
-def _has_day(keys: tuple[str, ...]) -> bool:
-    return not DAY_KEYS.isdisjoint(keys)
 
 
 def _add_day_to_timestamp(native: dict[str, Any], other: Mapping[str, Any]) -> None:

@@ -271,7 +271,7 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
         functions: dict[str, Callable[[Any, str], Any]] = {
             "own": partial(_own, line),
             "date": partial(_date, line),
-            "seconds": _nanoseconds,
+            "seconds": lambda value, _: seconds_in_nanoseconds(value),
             "message_id": lambda value, _: message_id_in(as_text(value)) or NULL,
         }
         return _applied(functions[function[1]], _path(function[2], place, line))
@@ -280,10 +280,6 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
     except ValueError, RecursionError:
         return _path(text, place, line)
     return lambda _, __: value
-
-
-def _nanoseconds(value: Any, _: str) -> int:
-    return seconds_in_nanoseconds(value)
 
 
 def _date(line: MappingLine, value: Any, _: str) -> int:
