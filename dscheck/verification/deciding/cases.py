@@ -2,8 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
-from functools import cached_property
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple
 
 from dscheck.base.limits import LimitReached
 from dscheck.traces.account import Cause, Doubt, UnreadClock
@@ -36,13 +35,6 @@ Check = Callable[[Trace], TraceFinding]
 _IMPLAUSIBLE_RATIO = 100
 
 
-class NodeLines(Protocol):
-    """All lines that the nodes of a run have printed, events or not. They are read on first use."""
-
-    def with_killed_holders(self, finding: TraceFinding, case: Case) -> TraceFinding:
-        """Revise a finding on locks or leaders by what the lines show of killed and paused processes."""
-
-
 def _cannot_repeat(_: Trace) -> TraceFinding:
     raise AssertionError("only the rows of OF_A_FINDING may repeat a check")
 
@@ -54,6 +46,8 @@ class Case(NamedTuple):
         trace: the events that were checked.
         file: the first file of the run.
         has_own_model: the user has given the sequential specification of the history.
+        review_declared: if `as` declares the events, revises a finding on holders by the other lines of their nodes.
+        logged_fields: returns the reader of those lines otherwise.
         files: the sources that can be read again, by name.
         repeat: runs the check on other events, with the rows above the current one.
     """
@@ -62,36 +56,10 @@ class Case(NamedTuple):
     file: str
     options: VerifyOptions
     has_own_model: bool
-    lines: NodeLines
+    review_declared: Callable[[TraceFinding, Case], TraceFinding] | None
+    logged_fields: Callable[[], LoggedFields]
     files: Mapping[str, str]
     repeat: Check = _cannot_repeat
-
-
-class LoggedLines:
-    """The `NodeLines` of logs that have their locks and leaders as fields.
-
-    Args:
-        files: the sources that can be read again, by name.
-    """
-
-    def __init__(self, files: Mapping[str, str], options: VerifyOptions) -> None:
-        self._files = files
-        self._options = options
-
-    def with_killed_holders(self, finding: TraceFinding, case: Case) -> TraceFinding:
-        """Review a finding, if other lines could change it."""
-        trace = case.trace
-        is_rejected_log = finding.outcome is TraceOutcome.REJECTED and is_service_log(trace)
-        if has_claims_as_fields(trace) and (is_rejected_log or may_depend_on_other_lines(trace)):
-            return self.fields.reviewed(finding, case.repeat, trace, case.file)
-        return finding
-
-    @cached_property
-    def fields(self) -> LoggedFields:
-        """The reader of those lines."""
-        from dscheck.verification.deciding.logged_fields import LoggedFields
-
-        return LoggedFields(self._files, self._options.format, self._options.reading)
 
 
 def blamed_in_causal_order(rejection: TraceFinding, case: Case) -> TraceFinding:
@@ -109,9 +77,16 @@ def blamed_in_causal_order(rejection: TraceFinding, case: Case) -> TraceFinding:
 
 def with_killed_holders(finding: TraceFinding, case: Case) -> TraceFinding:
     """Allow for killed and paused holders, whether their events come from fields or from `as`."""
-    revised = case.lines.with_killed_holders(finding, case)
+    trace = case.trace
+    is_rejected_log = finding.outcome is TraceOutcome.REJECTED and is_service_log(trace)
+    if case.review_declared is not None:
+        revised = case.review_declared(finding, case)
+    elif has_claims_as_fields(trace) and (is_rejected_log or may_depend_on_other_lines(trace)):
+        revised = case.logged_fields().reviewed(finding, case.repeat, trace, case.file)
+    else:
+        return finding
     # The silence of a node shows little in a log with gaps, so the row on gaps gives the better reason.
-    if revised.outcome is TraceOutcome.UNKNOWN and may_be_explained_by_gaps(finding, case.trace):
+    if revised.outcome is TraceOutcome.UNKNOWN and may_be_explained_by_gaps(finding, trace):
         return finding
     return revised
 
@@ -136,9 +111,8 @@ def ordered_by_counting(finding: TraceFinding, case: Case) -> TraceFinding:
     has_all_ids = is_exact(trace) and Fact.DECLARED not in trace.edges.facts
     if has_all_ids or marks_of(trace.events, "msg").any() or not kinds_of(trace.events, ("recv",)).any():
         return finding
-    lacks_order = (
-        require_evidence(trace, (finding,), ())[0].cause is Cause.ORDER
-    )  # It knows which times are comparable.
+    # `require_evidence` knows which times are comparable.
+    lacks_order = require_evidence(trace, (finding,), ())[0].cause is Cause.ORDER
     if not lacks_order or (counted := with_counted_messages(trace)) is None:
         return finding
     ordered = case.repeat(counted)

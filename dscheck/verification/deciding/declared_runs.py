@@ -1,39 +1,24 @@
 """Connects a rule file that has an `as` to the runner: one reading serves its rules, the built-in checks and a spec."""
 
-from collections.abc import Collection, Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Collection, Iterator
 from dataclasses import replace
-from functools import partial
 from itertools import islice
 
-from dscheck.base.limits import LimitReached
-from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import Template
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
-from dscheck.traces.causality.counted_messages import BY_COUNTING, with_counted_messages
-from dscheck.traces.causality.late_sends import with_timely_sends
-from dscheck.traces.checks import mutual_exclusion, replicated_log, single_leader
-from dscheck.traces.checks.definition import words_of
-from dscheck.traces.checks.evidence import INPUT, require_evidence
-from dscheck.traces.checks.replica_faults import examines_end, faults_of, idle_replicas, logged_index
+from dscheck.traces.checks import replicated_log
+from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.durations import NANOSECONDS
-from dscheck.traces.events.event import ENTRY, INDEX, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import ENTRY, INDEX, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.events.stated_meanings import APPLY, DECIDE
 from dscheck.traces.finding import (
     TraceFinding,
     TraceOutcome,
-    assuming,
     unknown,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import GuessTopic, settle_doubt
-from dscheck.traces.lifetimes.crashes import with_crash_effects
-from dscheck.traces.lifetimes.exclusion_review import ExclusionRun, reviewed_exclusion
 from dscheck.traces.lifetimes.origins import ORIGIN
-from dscheck.traces.lifetimes.presumed_crashes import unless_node_still_prints
-from dscheck.traces.lifetimes.silences import with_crashes
 from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.syntax.files.input_files import group_rotations
 from dscheck.traces.logs.syntax.service_logs.run_logs import RUNNER
@@ -42,17 +27,7 @@ from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.declared.views import DeclaredRun
 from dscheck.verification.binding.declared.word_declarations import needed_options
 from dscheck.verification.binding.rule_runs import RuleRun, template_uses, unmatched_notes
-from dscheck.verification.deciding import declared_slips
-from dscheck.verification.deciding.cases import Case, Check
-from dscheck.verification.deciding.declared_reviews import (
-    unless_one_file_node,
-    unless_spec_lacks_recoveries,
-    unless_steps_are_declared,
-)
-from dscheck.verification.inputs.limits import VerificationLimits
-from dscheck.verification.joining.preparation import with_clock_options
 
-_OF_EXCLUSION = {mutual_exclusion.CHECK: mutual_exclusion.check, single_leader.CHECK: single_leader.check}
 # For a declared key, what else a check needs.
 _COMPANIONS = {
     INDEX: "`index` needs `entry`, or `action=@apply`.",
@@ -69,134 +44,6 @@ _FIELDS_OF_CHECKS = (
 def declared_run(translated: Trace, options: VerifyOptions) -> DeclaredRun:
     """Return the views of a run whose events have the fields that `as` declares."""
     return DeclaredRun(translated, shared_mapping_of(options.reading).header(TraceHeader()).nodes, options.processes)
-
-
-class DeclaredCase:
-    """What the rule file and the unmatched lines show about a finding of a built-in check or a spec.
-
-    It is the `NodeLines` of the run, and has a method for each row of `reviews.OF_DECLARED_EVENTS`.
-
-    Attributes:
-        trace: the events for the checks.
-        output: the lines of each node.
-    """
-
-    def __init__(
-        self, run: DeclaredRun, file: str, rules: RuleRun, options: VerifyOptions, limits: VerificationLimits
-    ) -> None:
-        self.trace = run.for_checks()
-        self.output = rules.output_of(run.translated, file)
-        self._run = run
-        self._rules = rules.rules
-        self._reader = rules.reader
-        self._options = options
-        self._limits = limits
-
-    def with_killed_holders(self, finding: TraceFinding, case: Case) -> TraceFinding:
-        """Allow for killed and paused nodes."""
-        finding = self._with_own_first_lines(finding, case)
-        run = self._run
-        check = self._check_of(finding)
-
-        def check_instead(translated: Trace, dropped: Collection[Event], crashes: Sequence[Event]) -> TraceFinding:
-            changed = run if translated is run.translated else declared_run(translated, self._options)
-            if dropped:
-                changed = changed.without(dropped)
-            checked = self._with_bounds(with_crashes(changed.for_checks(), crashes))
-            found = check(with_crash_effects(checked))
-            return self._accepted_by_counting(found, checked) or found
-
-        with gc_paused():
-            trace = self.trace
-            if finding.outcome is TraceOutcome.ACCEPTED:
-                trace = with_clock_options(trace, self._options)
-            return reviewed_exclusion(finding, ExclusionRun(run.translated, trace, self.output, check, check_instead))
-
-    def _with_own_first_lines(self, finding: TraceFinding, case: Case) -> TraceFinding:
-        """Count the hold before a lone release from a line of its node, and not from the start of a shared file."""
-        if all(doubt.kind != FindingKind.RELEASED_BUT_NOT_HELD for doubt in finding.doubts):
-            return finding
-        size = NANOSECONDS[self.trace.header.unit]
-        logs = dict(case.trace.node_logs)
-        for node, log in logs.items():
-            first = next(iter(self.output.lines_of(node)), None)
-            if first and first.time is not None:
-                logs[node] = replace(log, first_line=first.place, start=first.time * size)
-        repeated = case.repeat(replace(case.trace, node_logs=logs))
-        return repeated if repeated.outcome is TraceOutcome.ACCEPTED else finding
-
-    def _accepted_by_counting(self, finding: TraceFinding, trace: Trace) -> TraceFinding | None:
-        """If a check lacks the order of events but accepts with counted messages, return that, with its evidence."""
-        if finding.cause is not Cause.ORDER or (counted := with_counted_messages(trace)) is None:
-            return None
-        ordered = self._check_of(finding)(with_crash_effects(counted))
-        if ordered.outcome is not TraceOutcome.ACCEPTED:
-            return None
-        reviewed = require_evidence(trace, (assuming(ordered, BY_COUNTING),), ())
-        return next(one for one in reviewed if one.check == finding.check)
-
-    def _with_bounds(self, trace: Trace) -> Trace:
-        """Prepare events for a repeated check, which must see --skew and --lease as the first one did."""
-        return with_timely_sends(with_clock_options(trace, self._options))
-
-    def _check_of(self, finding: TraceFinding) -> Check:
-        """Return the bare check. `Case.repeat` would also decide each rejection twice, only to pick its culprit."""
-        return partial(_OF_EXCLUSION[finding.check], words=words_of(self.trace, self._options))
-
-    def unless_one_node(self, finding: TraceFinding) -> TraceFinding:
-        """Doubt a finding that compares nodes, if the whole file has become one node."""
-        # Logs without events have deadlines too.
-        has_silent_nodes = finding.kind == FindingKind.DURATIONS and len(self.trace.files) > 1
-        if has_silent_nodes:
-            return finding
-        return unless_one_file_node(finding, self._run.writers, self._reader.file_nodes)
-
-    def unless_spec_lacks_recoveries(self, rejection: TraceFinding) -> TraceFinding:
-        """Doubt the refusal of a restart."""
-        return unless_spec_lacks_recoveries(rejection, words_of(self.trace, self._options))
-
-    def with_unread_send(self, rejection: TraceFinding) -> TraceFinding:
-        """Cite an unread line that may log a missing send, unless the time for reading the logs again is spent."""
-        if rejection.kind == FindingKind.MISSING_SEND:
-            with suppress(LimitReached), self._limits.enforced():
-                unread = self.output.unread_lines(rejection.events[0].node)
-                return declared_slips.with_unread_send(rejection, self._rules.templates, unread)
-        return rejection
-
-    def with_overlapping_declarations(self, rejection: TraceFinding) -> TraceFinding:
-        """Name the declarations that match the offending line, if there are several."""
-        return declared_slips.with_overlapping_declarations(rejection, self._run.translated, self._rules.path)
-
-    def with_hint(self, finding: TraceFinding) -> TraceFinding:
-        """Add to a failure the change of a declaration that may resolve it."""
-        return declared_slips.with_hint(finding, self.trace)
-
-    def with_silent_replicas(self, acceptance: TraceFinding) -> TraceFinding:
-        """Look for idle replicas again, among the nodes that have lines but no event for the checks."""
-        trace = self.trace
-        if not examines_end(trace, self._options):
-            return acceptance
-        row = APPLY if acceptance.check == APPLY.check else DECIDE
-        events = packed(trace.events)
-        faults = faults_of(trace, self._options)
-        is_entry = events.with_other_fields([ENTRY]) | events.map_rows(lambda one: one.action == row.action, bool)
-        replicas = set(events.column_at("node", np.flatnonzero(is_entry)))
-        replicas.update(node for node, own in faults.items() if any(logged_index(one) is not None for one in own))
-        with_all_nodes = replace(trace, header=replace(trace.header, nodes=self._run.translated.header.nodes))
-        verb = "applied" if row is APPLY else "decided"
-        with self._limits.enforced():
-            idle = idle_replicas(with_all_nodes, replicas, faults, verb, self.output.names())
-        return settle_doubt(acceptance, GuessTopic.NODE, FindingKind.REPLICA_BEHIND, idle) if idle else acceptance
-
-    def unless_steps_are_declared(self, acceptance: TraceFinding) -> TraceFinding:
-        """Doubt an acceptance that needs steps which are declared, but were not printed."""
-        words = words_of(self.trace, self._options)
-        return unless_steps_are_declared(acceptance, self._rules.templates, self._reader.unmatched, words)
-
-    def unless_node_still_prints(self, acceptance: TraceFinding) -> TraceFinding:
-        """Doubt an acceptance that presumes the crash of a live node."""
-        with self._limits.enforced():
-            return unless_node_still_prints(acceptance, self.trace, self.output)
 
 
 class Declarations:

@@ -53,7 +53,8 @@ from dscheck.verification.inputs.validation import with_misspelled_keys
 
 if TYPE_CHECKING:
     from dscheck.verification.binding.rule_runs import RuleRun
-    from dscheck.verification.deciding.declared_runs import Declarations, DeclaredCase
+    from dscheck.verification.deciding.declared_reviews import DeclaredCase
+    from dscheck.verification.deciding.declared_runs import Declarations
 
 
 class Review[C](NamedTuple):

@@ -125,7 +125,7 @@ class NodeGuess:
 
         captures_pid = rules is not None and any("pid" in one.exact.groupindex for one in rules.rules.templates)
         with suppress(HiddenLines), self._run.context.supervisor.limits.enforced():
-            output = (rules or self._run.context.decider.logged_lines.fields).output_of(trace, file)
+            output = (rules or self._run.context.decider.logged_fields()).output_of(trace, file)
             return list(by_processes(trace, nodes, output, captures_pid=captures_pid))
         return []
 

@@ -382,7 +382,7 @@ def test_repeated_check_has_exactly_the_rows_above():
 
     table = [row("a", repeats=False), row("b", repeats=True), row("c", repeats=False)]
     finding = reviews.checked_and_reviewed(
-        check, table, Case("log", "", None, has_own_model=False, lines=None, files={})
+        check, table, Case("log", "", None, has_own_model=False, review_declared=None, logged_fields=None, files={})
     )
     assert finding.reason == "c(b(a(check(log)), a(check(b))))"
 

@@ -16,7 +16,7 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, Unreadable
-from dscheck.verification.deciding import cases, declared_runs, logged_fields
+from dscheck.verification.deciding import cases, declared_reviews, logged_fields
 from dscheck.verification.deciding.delimited_runs import (
     IDLE,
     among_several_files,
@@ -193,10 +193,10 @@ def test_each_combination_of_listed_executions_must_pass(monkeypatch, runs, comb
     ("first", "outcome"), [(finding("unknown", cause=Cause.ORDER), "accepted"), (REJECTED, None), (UNFINISHED, None)]
 )
 def test_counted_messages_supply_only_a_missing_order(monkeypatch, first, outcome):
-    monkeypatch.setattr(declared_runs, "with_counted_messages", lambda trace: trace)
-    monkeypatch.setattr(declared_runs, "require_evidence", lambda _trace, findings, _asked: findings)
+    monkeypatch.setattr(declared_reviews, "with_counted_messages", lambda trace: trace)
+    monkeypatch.setattr(declared_reviews, "require_evidence", lambda _trace, findings, _asked: findings)
     case = SimpleNamespace(_check_of=lambda _: lambda _trace: ACCEPTED)
-    counted = declared_runs.DeclaredCase._accepted_by_counting(case, first, trace_in("a"))
+    counted = declared_reviews.DeclaredCase._accepted_by_counting(case, first, trace_in("a"))
     assert getattr(counted, "outcome", None) == outcome
 
 
@@ -216,10 +216,10 @@ def test_only_the_operations_of_a_service_log_are_completed(monkeypatch):
     ("kind", "files", "outcome"),
     [(FindingKind.DURATIONS, "ab", "accepted"), (FindingKind.DURATIONS, "a", "unknown"), ("", "ab", "unknown")],
 )
-def test_only_durations_concern_the_files_without_events(monkeypatch, kind, files, outcome):
-    monkeypatch.setattr(declared_runs, "unless_one_file_node", lambda *_: UNKNOWN)
-    case = Mock(trace=SimpleNamespace(files=files))
-    assert declared_runs.DeclaredCase.unless_one_node(case, finding("accepted", kind=kind)).outcome == outcome
+def test_only_durations_concern_the_files_without_events(kind, files, outcome):
+    case = Mock(trace=SimpleNamespace(files=files), _run=Mock(writers=["a"]), _reader=Mock(file_nodes={"a"}))
+    acceptance = finding("accepted", "single-leader", kind=kind)
+    assert declared_reviews.DeclaredCase.unless_one_node(case, acceptance).outcome == outcome
 
 
 @pytest.mark.parametrize(("time_keys", "is_read"), [(["time"], True), ([""], False), (["time", "time"], False)])
