@@ -45,13 +45,12 @@ class ClaimCheck:
     ) -> None:
         self._name = name
         self._claim = claim
-        self._rules = reading.rules
         self._trace = reading.trace
         self._log = log
         self._terms = terms_of(claim)
         self._run = Evaluation(log, self._terms)
         self._doubts = ClaimDoubts(reading, inventory, log, claim, self._run)
-        self._failure = FailedClaim(name, claim, self._rules, log, opens_helpers=opens_helpers)
+        self._failure = FailedClaim(name, claim, log, opens_helpers=opens_helpers)
 
     def finding(self) -> TraceFinding:
         """Decide the claim."""
@@ -101,7 +100,7 @@ class ClaimCheck:
             return self._failure.undecided(failing, self._doubts.of_undecided(doubts, failing))
         if doubts:
             return unknown_claim(self._name, *doubts)
-        return Acceptance(self._name, self._claim, self._rules, self._log, run).finding()
+        return Acceptance(self._name, self._claim, run).finding()
 
     def _rejection(self, members: Numbers, truth: Truth, order: tuple[int, ...] = (), row: int = 0) -> TraceFinding:
         return self._failure.rejection(members, truth, self._irreparable(members[truth.sure]), order, row)
@@ -112,7 +111,7 @@ class ClaimCheck:
         if not is_exact or self._claim.stop:
             return offenders[:0]
         variable, violation = self._claim.by_event()
-        lasting = Future(self._log, self._rules.terms(), self._rules.node_fields).always(violation)
+        lasting = Future(self._log).always(violation)
         if lasting == violation:
             return offenders
         if lasting == FALSE:

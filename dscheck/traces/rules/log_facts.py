@@ -3,8 +3,7 @@
 The checker learns about files, formats and time scales from here, and does not import the modules that parse them.
 """
 
-from collections.abc import Callable, Container, Mapping, Sequence
-from collections.abc import Set as AbstractSet
+from collections.abc import Sequence
 from functools import cache, partial
 
 from dscheck.base.record import record
@@ -13,7 +12,7 @@ from dscheck.language.rules.templates import HOLE, Template
 from dscheck.language.rules.terms import (
     RuleFile,
 )
-from dscheck.traces.account import Doubt, DurationDoubt
+from dscheck.traces.account import DurationDoubt
 from dscheck.traces.events.event import Place, TimeBase, Trace
 from dscheck.traces.logs.meaning.layout_advice import layout_remedy
 from dscheck.traces.logs.readers import SPANS
@@ -28,9 +27,12 @@ from dscheck.traces.logs.templates.reader import RuleReader
 _TYPO_SIMILARITY = 0.85  # `wins term` and `win term` are above it; `starts up` and `steps down` are below
 
 
-@record
 class LogFacts:
     """What the reader has seen of one run.
+
+    Args:
+        file: the file of the trace, unless it has several.
+        times: what the user says about timestamps that omit their zone, year or unit.
 
     Attributes:
         times: the zone, year and unit of timestamps that omit them.
@@ -44,15 +46,16 @@ class LogFacts:
         similar_lines: finds what the log has in place of a template.
     """
 
-    times: TimeDefaults
-    ends: list[int]
-    doubts: Mapping[str, Doubt]
-    unmatched: Container[Template]
-    file_nodes: AbstractSet[str]
-    shared_outputs: Mapping[tuple[str, str], str]
-    has_text_log: bool
-    occurs_in_log: Callable[[str], bool]
-    similar_lines: SimilarLines
+    def __init__(self, reader: RuleReader, rules: RuleFile, trace: Trace, file: str, times: TimeDefaults) -> None:
+        self.times = times.over(TimeDefaults(reader.zone))
+        self.ends = reader.ends(trace, file)
+        self.doubts = reader.doubts
+        self.unmatched = reader.unmatched
+        self.file_nodes = reader.file_nodes
+        self.shared_outputs = reader.shared_outputs
+        self.has_text_log = reader.has_text_log
+        self.occurs_in_log = partial(reader.occurs_in_log, trace=trace)
+        self.similar_lines = SimilarLines(reader, rules.templates)
 
     def lacks_unit(self, trace: Trace) -> bool:
         """Return whether the timestamps are numbers of an unknown unit."""
@@ -66,26 +69,6 @@ class LogFacts:
         is_mixed = len(scales) > 1 or any(scale.is_mixed for scale in scales)
         has_doubt = trace.unit_doubt or any(isinstance(doubt, DurationDoubt) for doubt in trace.unparsed)
         return not (is_mixed or has_doubt or self.lacks_unit(trace))
-
-
-def facts_of(reader: RuleReader, rules: RuleFile, trace: Trace, file: str, times: TimeDefaults) -> LogFacts:
-    """Collect what a reader knows about a trace that it has read.
-
-    Args:
-        file: the file of the trace, unless it has several.
-        times: what the user says about timestamps that omit their zone, year or unit.
-    """
-    return LogFacts(
-        times=times.over(TimeDefaults(reader.zone)),
-        ends=reader.ends(trace, file),
-        doubts=reader.doubts,
-        unmatched=reader.unmatched,
-        file_nodes=reader.file_nodes,
-        shared_outputs=reader.shared_outputs,
-        has_text_log=reader.has_text_log,
-        occurs_in_log=partial(reader.occurs_in_log, trace=trace),
-        similar_lines=SimilarLines(reader, rules.templates),
-    )
 
 
 class SimilarLines:

@@ -31,7 +31,7 @@ from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.rules.checker import RuleChecker
 from dscheck.traces.rules.doubting.event_inventory import EventInventory
 from dscheck.traces.rules.evaluating.levels import with_traceback_doubt
-from dscheck.traces.rules.log_facts import facts_of
+from dscheck.traces.rules.log_facts import LogFacts
 from dscheck.traces.verdict import TemplateUse, TraceReport, TraceResult
 from dscheck.verification.binding.declared.fields import read_rule_file
 from dscheck.verification.inputs.notes import with_sorted_notes
@@ -327,7 +327,7 @@ class RuleRun:
         """Return the checker for a trace that `reader` has read."""
         times = with_mapped_settings(self.given.reading).times
         options = self.given
-        facts = facts_of(self.reader, self.rules, trace, file, times)
+        facts = LogFacts(self.reader, self.rules, trace, file, times)
         return RuleChecker(self.rules, trace, facts, is_finished=options.finished, opens_helpers=options.opens_helpers)
 
     def output_of(self, translated: Trace, file: str) -> NodeOutput:

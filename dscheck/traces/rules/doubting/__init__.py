@@ -5,6 +5,6 @@ such a weakness, or builds another reading of the log in which the claim is deci
 
 - `claim_doubts` collects the weaknesses of one claim, with `absent_fields`, `absent_strings`, `event_inventory` and
   `undecided`. `vacuity` examines an acceptance, and `parallel_tests` and `replayed_claims` the logs of test suites.
-- `readings` builds the other readings, with `export_views`. `unclear_nodes` tries the nodes that a value may stand
-  for, and `phrase_choices`, with `compared_fields`, the places where a capture may end.
+- `readings` builds the other readings. `unclear_nodes` tries the nodes that a value may stand for, and
+  `phrase_choices`, with `compared_fields`, the places where a capture may end.
 """

@@ -4,9 +4,11 @@ A reading fixes how fine the timestamps are, and which node an unclear value sta
 order of the lines, and in up to three other orders. All of these are built only on demand.
 """
 
-from dataclasses import replace
+from dataclasses import field, replace
 from functools import cached_property
+from itertools import count
 
+from dscheck.base.record import record
 from dscheck.language.rules.terms import (
     CUT_SHORT,
     Claim,
@@ -18,48 +20,39 @@ from dscheck.language.rules.terms import (
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.whole_seconds import coarse_reading, times_along_lines
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import marks_of, packed, times_of
-from dscheck.traces.logs.templates.needs import declares_lines
-from dscheck.traces.rules.doubting.export_views import with_unordered_ties
+from dscheck.traces.events.event import Event, Place, Trace
+from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, times_of
+from dscheck.traces.logs.syntax.unordered_lines import tied_events
 from dscheck.traces.rules.evaluating.claim_terms import ORDERING
 from dscheck.traces.rules.evaluating.columns import Log
 from dscheck.traces.rules.evaluating.node_aliases import Aliases
-from dscheck.traces.rules.evaluating.shared_outputs import in_order_of_lines
+from dscheck.traces.rules.evaluating.shared_outputs import OWN_NODE, in_order_of_lines
 from dscheck.traces.rules.log_facts import LogFacts
 
 
+@record
 class RuleReading:
     """One reading of a trace.
 
-    Args:
+    Attributes:
+        logged: the trace as it was read, in which whole seconds are exact.
         is_finished: the run came to rest.
         is_fine: whole seconds are taken as exact.
         assumed_aliases: a guess at the nodes that some unclear values stand for.
     """
 
-    def __init__(
-        self,
-        rules: RuleFile,
-        trace: Trace,
-        facts: LogFacts,
-        *,
-        is_finished: bool = False,
-        is_fine: bool = False,
-        assumed_aliases: Aliases | None = None,
-    ) -> None:
-        self.rules = rules
-        self.facts = facts
-        self._fine_trace = trace
-        self._is_finished = is_finished
-        self._is_fine = is_fine
-        self._assumed_aliases = assumed_aliases
+    rules: RuleFile
+    logged: Trace
+    facts: LogFacts
+    is_finished: bool
+    is_fine: bool = False
+    assumed_aliases: Aliases = field(default_factory=dict)
 
     @cached_property
     def trace(self) -> Trace:
         """The coarse reading, if there is one. It decides most claims, so that the fine one is seldom built."""
-        coarse = None if self._is_fine else coarse_reading(self._fine_trace)
-        return coarse or self._fine_trace
+        coarse = None if self.is_fine else coarse_reading(self.logged)
+        return coarse or self.logged
 
     @cached_property
     def log(self) -> Log:
@@ -69,20 +62,17 @@ class RuleReading:
     def _log_of(self, trace: Trace) -> Log:
         return Log(
             trace,
-            has_templates=bool(self.rules.templates),
+            self.rules,
             ends=self.facts.ends,
-            terms=self.rules.terms(),
             times=self.facts.times,
-            declares_lines=declares_lines(self.rules),
-            is_finished=self._is_finished,
+            is_finished=self.is_finished,
             has_durations=not uses(self.rules.terms(), CUT_SHORT) or self.facts.has_durations(trace),
-            node_fields=self.rules.node_fields,
-            assumed_aliases=self._assumed_aliases,
+            assumed_aliases=self.assumed_aliases,
         )
 
     def awaits_end(self, claim: Claim) -> bool:
         """Return whether a claim is `has_ended(stopped) implies …`, and the run has not ended."""
-        return bool(claim.stop) and not self._is_finished and not len(self.log.members(claim.stop))
+        return bool(claim.stop) and not self.is_finished and not len(self.log.members(claim.stop))
 
     def uses_time(self, claim: Claim) -> bool:
         """Return whether a claim reads timestamps, or an order that they give."""
@@ -96,24 +86,14 @@ class RuleReading:
     @cached_property
     def fine(self) -> RuleReading | None:
         """The reading that takes whole seconds as exact, unless this one does."""
-        return None if self.trace is self._fine_trace else self._derived(self._assumed_aliases, is_fine=True)
-
-    def with_aliases(self, aliases: Aliases) -> RuleReading:
-        """Return a reading in which some unclear values stand for the given nodes."""
-        return self._derived(aliases, is_fine=False)
-
-    def _derived(self, aliases: Aliases | None, *, is_fine: bool) -> RuleReading:
-        trace = self._fine_trace
-        return RuleReading(
-            self.rules, trace, self.facts, is_finished=self._is_finished, is_fine=is_fine, assumed_aliases=aliases
-        )
+        return None if self.trace is self.logged else replace(self, is_fine=True)
 
     # --- Other orders ---
 
     @cached_property
     def without_tie_order(self) -> Log | None:
         """The log without the order of those lines that an export has lost, if there are any."""
-        trace = with_unordered_ties(self.trace)
+        trace = _with_unordered_ties(self.trace)
         return None if trace is None else self._log_of(trace)
 
     @cached_property
@@ -140,3 +120,32 @@ class RuleReading:
             backwards += steps_back[:1].tolist()
             seq[own[np.argsort(own_times, kind="stable")]] = seq[own]
         return (self._log_of(replace(self.trace, events=events)), backwards[0]) if backwards else None
+
+
+def _with_unordered_ties(trace: Trace) -> Trace | None:
+    """Return a trace in which only timestamps order the tied search hits of an export, or None if it has none.
+
+    Each line of a tie after the first is moved to a further node, which rules cannot see.
+    """
+    ties = tied_events(trace, trace.unparsed)
+    if not ties or is_declared_total(trace):
+        return None
+    lanes: dict[Place, int] = {}
+    for tie in ties:
+        places = dict.fromkeys(trace.events[at].place for at in tie)
+        lanes.update(zip(places, count()))
+    bases = dict(trace.time_bases)
+    sizes: dict[str, int] = {}
+
+    def in_its_lane(event: Event) -> Event:
+        lane = lanes.get(event.place)
+        node = f"{event.node} ({lane})" if lane else event.node
+        sizes[node] = sizes.get(node, 0) + 1
+        if event.node in bases:
+            bases[node] = bases[event.node]
+        other = {"node": event.node, **event.other, OWN_NODE: event.node}
+        seq = event.seq if node in trace.edges.numbered else sizes[node]
+        return replace(event, node=node, seq=seq, other=other)
+
+    events = packed(trace.events).mapped(in_its_lane)
+    return replace(trace, events=events, header=replace(trace.header, nodes=nodes_in(events)), time_bases=bases)

@@ -6,7 +6,6 @@ from dscheck.language.rules.terms import (
     TRUE,
     Claim,
     Operation,
-    RuleFile,
     Variable,
     free_variables,
     subterms,
@@ -27,7 +26,6 @@ from dscheck.traces.finding import (
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.rules.doubting.claim_doubts import unknown_claim
 from dscheck.traces.rules.evaluating.claim_terms import counted_events, variables_of
-from dscheck.traces.rules.evaluating.columns import Log
 from dscheck.traces.rules.evaluating.evaluation import Evaluation
 
 
@@ -39,11 +37,11 @@ class Acceptance:
         run: has evaluated the claim.
     """
 
-    def __init__(self, name: str, claim: Claim, rules: RuleFile, log: Log, run: Evaluation) -> None:
+    def __init__(self, name: str, claim: Claim, run: Evaluation) -> None:
         self._name = name
         self._claim = claim
-        self._rules = rules
-        self._log = log
+        self._rules = run.log.rules
+        self._log = run.log
         self._run = run
         self._terms = terms_of(claim)
 

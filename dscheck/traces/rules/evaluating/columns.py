@@ -8,7 +8,7 @@ from functools import cache, cached_property
 from typing import Any, NamedTuple, assert_never
 
 from dscheck.base.level_names import ERROR_LEVELS, logged_level, resembled_error
-from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, TIMESTAMP, Field, Term, Value, equates_timestamps
+from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, TIMESTAMP, Field, RuleFile, Value, equates_timestamps
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder
 from dscheck.traces.causality.known_order import KnownOrder, known_order
@@ -20,7 +20,7 @@ from dscheck.traces.events.packed_events import packed
 from dscheck.traces.logs.syntax.fields import FIELDS
 from dscheck.traces.logs.syntax.times.timestamps import TimeDefaults
 from dscheck.traces.logs.templates.field_paths import at_path, paths_in
-from dscheck.traces.logs.templates.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
+from dscheck.traces.logs.templates.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT, declares_lines
 from dscheck.traces.rules.evaluating.bounds import Column
 from dscheck.traces.rules.evaluating.dates import DateReader, Dates
 from dscheck.traces.rules.evaluating.levels import (
@@ -30,7 +30,7 @@ from dscheck.traces.rules.evaluating.levels import (
     Scale,
     possible_scales,
 )
-from dscheck.traces.rules.evaluating.node_aliases import NODE, Aliases, UnclearValue, aliases_of, unclear_values
+from dscheck.traces.rules.evaluating.node_aliases import NODE, Aliases, aliases_of
 from dscheck.traces.rules.evaluating.node_numbers import numbers_of
 from dscheck.traces.rules.evaluating.shared_outputs import OWN_NODE
 from dscheck.traces.rules.evaluating.values import DOTTED_ID, Ranks, Values, as_text, containing, dotted_ids, used_codes
@@ -105,14 +105,12 @@ class Log:
     """The columns of a trace, each computed on first use.
 
     Args:
-        has_templates: events are the lines that match a template. Others are in the trace only to order them.
+        rules: if they have templates, events are the lines that match one. Others are in the trace only to order them.
+            Their strings and fields show which dotted values are ids.
         ends: the timestamps, in nanoseconds, of lines that are not in the trace.
-        terms: the terms of the rules. Their strings and fields show which dotted values are ids.
         times: what the user says about dates that omit their zone or year.
-        declares_lines: `lines` is one of the user's events.
         is_finished: the run came to rest, so that nothing was cut short.
         has_durations: the difference of any two timestamps is a duration in a known unit.
-        node_fields: the events and fields that the rules declare to name nodes.
         assumed_aliases: a guess at the nodes that some of the `unclear_values` stand for.
 
     Attributes:
@@ -126,26 +124,22 @@ class Log:
     def __init__(
         self,
         trace: Trace,
+        rules: RuleFile,
         *,
-        has_templates: bool,
         ends: Sequence[int],
-        terms: Sequence[Term],
         times: TimeDefaults,
-        declares_lines: bool = False,
-        is_finished: bool = False,
-        has_durations: bool = True,
-        node_fields: frozenset[tuple[str, str]] = frozenset(),
-        assumed_aliases: Aliases | None = None,
+        is_finished: bool,
+        has_durations: bool,
+        assumed_aliases: Aliases,
     ) -> None:
+        terms = rules.terms()
+        self.rules = rules
         self.is_finished = is_finished
         self._has_durations = has_durations
-        self._numbers_name_nodes = bool(node_fields)
         self.trace = trace
         self.size = len(trace.events)
         self.values = Values()
         self._events = packed(trace.events)
-        self._has_templates = has_templates
-        self._declares_lines = declares_lines
         self._ends = ends
         self._time_defaults = times
         self._unit = NANOSECONDS[trace.header.unit]
@@ -171,10 +165,8 @@ class Log:
         self._time_column = cache(self._compute_time_column)
         self.dotted: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
         self.dotted_ids: set[str] = set()
-        texts = cache(self._logged_texts)
-        self.aliases = aliases_of(terms, texts, node_fields)
-        self.unclear_values: list[UnclearValue] = list(unclear_values(terms, texts, node_fields))
-        for column, aliases in (assumed_aliases or {}).items():
+        self.aliases, self.unclear_values = aliases_of(terms, cache(self._logged_texts), rules.node_fields)
+        for column, aliases in assumed_aliases.items():
             self.aliases[column] = self.aliases.get(column, {}) | aliases
         for field in (term for term in terms if isinstance(term, Field)):
             self.field_codes(field)
@@ -191,13 +183,13 @@ class Log:
     def _members(self, name: str) -> Numbers:
         """Return the positions of the events with a name."""
         if name == ALL_EVENTS:
-            chosen = self._events.marks("action") | (not self._has_templates)
+            chosen = self._events.marks("action") | (not self.rules.templates)
             chosen &= self._events.map_rows(lambda row: row.action != OTHER_LINE, bool)
         else:
             chosen = self._events.map_rows(lambda row: row.action == name, bool)
-            if not self._has_templates and self._has_event_field:
+            if not self.rules.templates and self._has_event_field:
                 chosen |= np.array([other.get("event") == name for other in self._attribute("other")])
-        if name == ALL_LINES and not (self._declares_lines or chosen.any()):
+        if name == ALL_LINES and not (declares_lines(self.rules) or chosen.any()):
             chosen = np.ones(self.size, bool)
             chosen[self.twins] = False
         return np.flatnonzero(chosen[self.index])
@@ -316,7 +308,7 @@ class Log:
 
     def _numbers(self, over: str, name: str, is_duration: bool) -> tuple[Column, int]:
         codes = self.codes(over, name)
-        if (name == NODE and self._numbers_name_nodes) or (over, name) in self.aliases:  # As a number, `node3` is 3.
+        if (name == NODE and self.rules.node_fields) or (over, name) in self.aliases:  # As a number, `node3` is 3.
             names = self.texts(over, name)
             if name != NODE:  # A number that stands for no node has kept its spelling.
                 names = {text for text in names if not text.isdecimal()}
@@ -454,7 +446,7 @@ class Log:
     def twins(self) -> Numbers:
         """The indices of the events that come from the same line as the event before them."""
         events = self._events
-        found = (np.flatnonzero(np.diff(events.lines()) == 0) + 1).tolist() if self._has_templates else []
+        found = (np.flatnonzero(np.diff(events.lines()) == 0) + 1).tolist() if self.rules.templates else []
         return np.array([at for at in found if _entry_of(events[at]) == _entry_of(events[at - 1])], np.int64)
 
     @cached_property

@@ -13,7 +13,7 @@ new event can satisfy its condition, as with `a -> e` for an old `e`. Otherwise 
 bound. Where in doubt, there is no bound, and the violation counts as reparable.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache
 
@@ -43,16 +43,11 @@ _ANY: Range = (None, None)
 
 
 class Future:
-    """Bounds terms in every continuation of a log.
+    """Bounds terms in every continuation of a log."""
 
-    Args:
-        terms: the terms of all rules.
-        node_fields: the events and fields that `as_node` declares to name nodes.
-    """
-
-    def __init__(self, log: Log, terms: Sequence[Term], node_fields: Collection[tuple[str, str]]) -> None:
+    def __init__(self, log: Log) -> None:
         self._log = log
-        self._respelled = _compared_with({name for _, name in node_fields} - {NODE}, terms)
+        self._respelled = _compared_with({name for _, name in log.rules.node_fields} - {NODE}, log.rules.terms())
         self._truth = cache(self._bound_formula)
 
     def always(self, formula: Term) -> Term:

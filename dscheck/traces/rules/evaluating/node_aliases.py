@@ -36,30 +36,27 @@ class UnclearValue(NamedTuple):
     nodes: list[str]
 
 
-def aliases_of(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> Aliases:
-    """Return, for each declared field that is compared with a node, the nodes that its values stand for.
+def aliases_of(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> tuple[Aliases, list[UnclearValue]]:
+    """Find the nodes that the values of each declared field stand for, if it is compared with a node.
 
     Fields that are compared with each other are respelled alike, so that equal values stay equal. A value keeps its
     spelling if a rule quotes it in that spelling.
+
+    Returns:
+        Those aliases, and the values that may stand for another node than they say, or for any.
     """
     found: Aliases = {}
+    unclear = []
     for group in _groups(terms, texts, declared):
         strings = _compared_strings(terms, group.columns)
         respelled = _respelled(group.values, group.nodes).items()
         if aliases := {value: node for value, node in respelled if value not in strings}:
             found.update(dict.fromkeys(group.columns, aliases))
-    return found
-
-
-def unclear_values(terms: Sequence[Term], texts: Texts, declared: Collection[Column]) -> Iterator[UnclearValue]:
-    """Yield the values of declared fields that may stand for another node than `aliases_of` says, or for any."""
-    aliases = aliases_of(terms, texts, declared)
-    for group in _groups(terms, texts, declared):
-        resolved = aliases.get(min(group.columns), {})
-        meanings = {value: [node] for value, node in _respelled(group.values, group.nodes).items()}
+        meanings = {value: [node] for value, node in respelled}
         for value, nodes in (meanings | possible_meanings(group.values, group.nodes)).items():
-            if others := [node for node in nodes if node != resolved.get(value)]:
-                yield UnclearValue(group.columns, value, others)
+            if others := [node for node in nodes if node != aliases.get(value)]:
+                unclear.append(UnclearValue(group.columns, value, others))
+    return found, unclear
 
 
 def relevant_to(terms: Sequence[Term], values: Iterable[UnclearValue]) -> list[UnclearValue]:

@@ -2,7 +2,6 @@
 
 `failed_claims` builds the finding. `explanation` follows the rule's syntax to the failing part, `operands` states the
 values there, `nearest_events` finds the event that almost fits, and `witnesses` collects the lines to quote.
-`offenders` lists all violating events.
 
 The outcome is decided before, but later reviews read the witnesses and the awaited events, so choose those with care.
 """

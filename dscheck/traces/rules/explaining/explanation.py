@@ -64,7 +64,6 @@ class Explanation:
     Args:
         failing: the positions of the events for which the claim fails, if it has a variable. The first is explained.
         order: the order that tied events are assumed to have.
-        comments: the comment above each helper that has one.
         opens_helpers: also explain guards, excuses and the helpers that have a comment.
 
     Attributes:
@@ -74,14 +73,7 @@ class Explanation:
     """
 
     def __init__(
-        self,
-        log: Log,
-        claim: Claim,
-        failing: Numbers,
-        order: tuple[int, ...],
-        comments: Mapping[str, str],
-        *,
-        opens_helpers: bool = False,
+        self, log: Log, claim: Claim, failing: Numbers, order: tuple[int, ...], *, opens_helpers: bool
     ) -> None:
         terms = terms_of(claim)
         run = Evaluation(log, terms)
@@ -91,7 +83,7 @@ class Explanation:
         self.is_short = False
         self.awaited: set[str] = set()
         self._opens_helpers = opens_helpers
-        self._comments = {} if opens_helpers else comments
+        self._comments: Mapping[str, str] = {} if opens_helpers else log.rules.helper_comments
         self._open_calls = 0
         self.why: tuple[str, ...] = ()
         self._operands = Operands(self.witnesses)

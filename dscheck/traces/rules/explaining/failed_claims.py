@@ -1,19 +1,25 @@
 """Builds the finding of a claim that some events violate, or may violate."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
 from dscheck.language.rules.terms import (
     CUT_SHORT,
+    TIMESTAMP,
     Claim,
-    RuleFile,
+    Field,
+    Quantified,
+    Term,
     Variable,
+    conjuncts,
+    join_of,
     terms_of,
     uses,
 )
 from dscheck.traces.account import Doubt
 from dscheck.traces.events.arrays import Numbers
-from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.packed_events import marks_of, packed
 from dscheck.traces.finding import (
     AWAITED_EVENTS,
     IRREPARABLE,
@@ -29,7 +35,6 @@ from dscheck.traces.rules.evaluating.bounds import Truth
 from dscheck.traces.rules.evaluating.claim_terms import counted_events
 from dscheck.traces.rules.evaluating.columns import Log
 from dscheck.traces.rules.explaining.explanation import Explanation
-from dscheck.traces.rules.explaining.offenders import grouped
 from dscheck.traces.wording.rule_summaries import UNDECIDED_SUMMARY, VIOLATED_SUMMARY
 
 
@@ -41,10 +46,9 @@ class FailedClaim:
         opens_helpers: explain every helper.
     """
 
-    def __init__(self, name: str, claim: Claim, rules: RuleFile, log: Log, *, opens_helpers: bool) -> None:
+    def __init__(self, name: str, claim: Claim, log: Log, *, opens_helpers: bool) -> None:
         self._name = name
         self._claim = claim
-        self._rules = rules
         self._log = log
         self._opens_helpers = opens_helpers
         self._terms = terms_of(claim)
@@ -88,8 +92,7 @@ class FailedClaim:
         )
 
     def _explanation(self, failing: Numbers, order: tuple[int, ...] = ()) -> Explanation:
-        comments = self._rules.helper_comments
-        return Explanation(self._log, self._claim, failing, order, comments, opens_helpers=self._opens_helpers)
+        return Explanation(self._log, self._claim, failing, order, opens_helpers=self._opens_helpers)
 
     def _share(self, failing: Numbers) -> str:
         if (variable := self._claim.variable) is None:
@@ -97,8 +100,32 @@ class FailedClaim:
         return f" for {len(failing):,} of {counted_events(len(self._log.members(variable.over)), variable)}"
 
     def _grouped(self, positions: Numbers) -> list[dict[str, Any]]:
+        """Return a JSON object for each group of events, in the order of their first ones.
+
+        They are grouped by the fields that relate them to other events. Without a join, they are grouped by all their
+        fields that the terms read. Without those, each is a group.
+        """
         variable, _ = self._claim.by_event()
-        return grouped(self._log, self._terms, variable, positions) if variable else []
+        if variable is None:
+            return []
+        log = self._log
+        fields = _own(_joined_fields(self._terms), variable) or _own(self._terms, variable)
+        names = [field.name for field in fields]
+        columns = [log.field_codes(field)[positions].tolist() for field in fields]
+        places = packed(log.trace.events).places_at(log.index[positions])
+        groups: dict[tuple[int, ...], list[str]] = {}
+        for key, place in zip(zip(*columns or [positions.tolist()], strict=True), places, strict=True):
+            groups.setdefault(key, []).append(str(place))
+        texts = log.values.texts
+        return [
+            {
+                "event": variable.over,
+                "fields": {name: texts[key[at]] for at, name in enumerate(names)},
+                "count": len(own),
+                "places": own,
+            }
+            for key, own in groups.items()
+        ]
 
     def _hint(self, variable: Variable, failing: Numbers) -> str:
         """Suggest an exemption if only events near an end of the log lack their partners."""
@@ -115,3 +142,14 @@ class FailedClaim:
             if is_near and marks_of(self._log.trace.events, "time").any():
                 return f"\nIf the log {end} in the middle of the run, exempt such events with `{exemption}`."
         return ""
+
+
+def _joined_fields(terms: Sequence[Term]) -> list[Field]:
+    quantifiers = (term for term in terms if isinstance(term, Quantified))
+    joins = (join_of(part, term.variable) for term in quantifiers for part in conjuncts(term.condition))
+    return [join.outer for join in joins if join]
+
+
+def _own(terms: Sequence[Term], variable: Variable) -> list[Field]:
+    fields = {term.name: term for term in terms if isinstance(term, Field) and term.variable == variable}
+    return [field for name, field in fields.items() if name != TIMESTAMP]
