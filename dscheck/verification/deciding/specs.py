@@ -58,7 +58,7 @@ from dscheck.verification.deciding.program_logs import (
     with_program_note,
     with_spec_advice,
 )
-from dscheck.verification.inputs.used_specs import note_spec
+from dscheck.verification.inputs.stated_texts import note_spec
 
 _MAX_LISTED = 6
 STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))

@@ -1,11 +1,26 @@
 """The texts in which the user has stated something about a log: specs, rule files, mappings and options."""
 
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import AbstractContextManager, suppress
+from contextvars import ContextVar
 from pathlib import Path
 
+from dscheck.base.context_variables import assigned
 from dscheck.base.source import SourceFile
 from dscheck.traces.options import VerifyOptions
+
+_used_specs: ContextVar[set[str] | None] = ContextVar("used specs", default=None)
+
+
+def noting_specs() -> AbstractContextManager[set[str]]:
+    """Yield a set that receives the path of each spec that is read within the block. A header may name one."""
+    return assigned(_used_specs, set())
+
+
+def note_spec(path: str) -> None:
+    """Record that a spec is read."""
+    if (paths := _used_specs.get()) is not None:
+        paths.add(path)
 
 
 def text_of_file(path: str | None) -> str:

@@ -33,12 +33,6 @@ class Rereader:
         again = self._run_again(trace, sources, reading.with_needs(unread=frozenset()))
         return again or replace(trace, notes=(*trace.notes, _READ_WITHOUT_SPEC))
 
-    def by_line_times(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
-        """Read a run again with the logger's times. Return None if that is impossible."""
-        unread = frozenset[str]() if trace.header.spec else reading.needs.unread
-        dated = self.as_one_run(trace, sources, reading.with_needs(prefers_line_times=True, unread=unread))
-        return dated if dated and dated.edges.time_key else None
-
     def as_one_run(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
         """Read a run again, and join its files even if they then seem separate. Return None if that is impossible."""
         try:

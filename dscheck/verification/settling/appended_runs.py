@@ -33,7 +33,7 @@ from dscheck.traces.logs.runs import Part
 from dscheck.traces.logs.runs.opening_lines import OpeningLines, parts_between
 from dscheck.traces.logs.runs.parallel_logs import follow_each_other
 from dscheck.traces.logs.syntax.files.sources import original_of
-from dscheck.traces.verdict import TraceResult
+from dscheck.traces.verdict import WORST_FIRST, TraceResult
 from dscheck.verification.binding.plain.suggestions import Suggestion, with_suggestion
 from dscheck.verification.deciding.run_cases import counterpart
 from dscheck.verification.settling.pass_context import Recheck, Run
@@ -189,5 +189,4 @@ def _is_continued(earlier: Trace, later: Trace) -> bool:
 def _worst(findings: Sequence[TraceFinding]) -> TraceFinding:
     """Return a rejection, or else an unknown finding, or else an acceptance. A run with nothing to check is skipped."""
     examined = [one for one in findings if one.cause is not Cause.VACUOUS and one.outcome is not TraceOutcome.NOT_ASKED]
-    order = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
-    return min(examined, key=lambda one: order.index(one.outcome), default=findings[0])
+    return min(examined, key=lambda one: WORST_FIRST.index(one.outcome), default=findings[0])

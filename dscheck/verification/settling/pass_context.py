@@ -87,4 +87,7 @@ class Run:
 
     def by_line_times(self) -> Trace | None:
         """Read the run with the logger's times. Return None if that is impossible."""
-        return self.context.rereader.by_line_times(self.trace, self.sources, self.reading)
+        unread = frozenset[str]() if self.trace.header.spec else self.reading.needs.unread
+        reading = self.reading.with_needs(prefers_line_times=True, unread=unread)
+        dated = self.context.rereader.as_one_run(self.trace, self.sources, reading)
+        return dated if dated and dated.edges.time_key else None

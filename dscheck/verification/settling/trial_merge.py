@@ -64,8 +64,7 @@ def revised_results(
     outlined = [(log, outline) for log in logs if (outline := _outline_of_log(log)) is not None]
     revised = dict(enumerate(results))
     tested: list[set[int]] = []
-    for members in _linked_groups([outline for _, outline in outlined], _shared_subjects):
-        group, outlines = zip(*(outlined[member] for member in members), strict=True)
+    for group, outlines in _linked_groups(outlined, _shared_subjects):
         positions = [run.position for log in group for run in log]
         if all(results[position].outcome is TraceOutcome.UNKNOWN for position in positions):
             continue
@@ -81,14 +80,12 @@ def revised_results(
             if is_accepted(result):
                 revised[position] = _confirmed(result, together, reason)
     accepted = [entry for entry in outlined if all(is_accepted(revised[run.position]) for run in entry[0])]
-    for members in _linked_groups([outline for _, outline in accepted], _may_be_one_run):
-        group, outlines = zip(*(accepted[member] for member in members), strict=True)
+    for group, outlines in _linked_groups(accepted, _may_be_one_run):
         alone = {run.position: revised[run.position] for log in group for run in log}
         if not any(alone.keys() <= earlier for earlier in tested):
             together = _why_too_costly(alone.values(), outlines) or verify_together(group)
             revised.update(_unless_conflicting(alone, outlines, _names(group, results), together))
-    for members in _linked_groups([outline for _, outline in accepted], _may_be_namesakes):
-        group, outlines = zip(*(accepted[member] for member in members), strict=True)
+    for group, outlines in _linked_groups(accepted, _may_be_namesakes):
         alone = {run.position: revised[run.position] for log in group for run in log}
         together = _why_too_costly(alone.values(), outlines) or verify_together(group)
         reason = f"{_names(group, results)} were written at the same time, and may be one run on several hosts."
@@ -217,9 +214,10 @@ def _describe(together: TraceResult | str) -> str:
 
 
 def _linked_groups(
-    outlines: Sequence[RunOutline], link: Callable[[RunOutline, RunOutline], object]
-) -> Iterator[list[int]]:
-    """Yield the sorted indices of each group of several traces that `link` connects."""
+    outlined: Sequence[tuple[Log, RunOutline]], link: Callable[[RunOutline, RunOutline], object]
+) -> Iterator[tuple[list[Log], list[RunOutline]]]:
+    """Yield each group of several logs that `link` connects, in their order, and their outlines."""
+    outlines = [outline for _, outline in outlined]
     remaining = list(range(len(outlines)))
     while remaining:
         group = [remaining.pop(0)]
@@ -228,7 +226,8 @@ def _linked_groups(
             group += [other for other in remaining if links[other]]
             remaining = [other for other in remaining if not links[other]]
         if len(group) > 1:
-            yield sorted(group)
+            group.sort()
+            yield [outlined[member][0] for member in group], [outlines[member] for member in group]
 
 
 def _may_be_one_run(one: RunOutline, other: RunOutline) -> bool:

@@ -4,6 +4,7 @@ A rejection that blames line 7 of a long trace gets that event, the send of the 
 events of its node on either side.
 """
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from itertools import islice
@@ -11,10 +12,12 @@ from typing import TYPE_CHECKING, NamedTuple, cast
 
 from dscheck.base.record import record
 from dscheck.results.spacetime import Diagram
+from dscheck.traces.causality.broadcasts import with_countable_vectors
 from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.finding import TraceFinding, is_of_rule, working_data
 
 if TYPE_CHECKING:
@@ -138,6 +141,29 @@ def _with_context(trace: Trace, core: list[int], matched: Sequence[tuple[int, in
     ]
     wanted = (*core, *ends, *other_ends(set(core)), *neighbours, *other_ends(set(neighbours)))
     return _unpacked(trace, list(dict.fromkeys(wanted))[:MAX_EVENTS])
+
+
+def with_certain_messages(trace: Trace) -> Trace:
+    """Give an id to each message whose send is certain, and to no other, so that a diagram draws no false arrow.
+
+    In a log, the names of messages need not be ids.
+    """
+    trace = with_countable_vectors(trace)
+    events = packed(trace.events)
+    if not kinds_of(events, ("recv",)).any():
+        return trace
+    channels = Messages(trace).channels
+    receives = channels.only(channels.sent == 1).receives
+    sends = channels.nth_sends(receives.channels).tolist()
+    logged = events.column("msg")
+    names = {send: logged[receive] for send, receive in zip(sends, receives.events.tolist(), strict=True)}
+    counts = Counter(names.values())
+    ids: list[str | None] = [None] * len(events)
+    for number, (send, name) in enumerate(sorted(names.items()), 1):
+        ids[send] = name if name and counts[name] == 1 else f"{name or 'message'} {number}"
+    for send, receive in zip(sends, receives.events.tolist(), strict=True):
+        ids[receive] = ids[send]
+    return replace(trace, events=events.changed(msg=ids))
 
 
 def _messages(chosen: Events) -> Iterator[tuple[int, int]]:
