@@ -42,6 +42,14 @@ THERE_AND_BACK = (
     "P2 received from P1 clock [3,2]; P1 sent to P2 clock [3,0]; P2 received from P1 clock [6,3]; "
     "P2 sent to P1 clock [6,4]; P1 received from P2 clock [10,4]; P2 local clock [6,5]"
 )
+SUM_OF_SUMS = (
+    "P2 local clock [0,1]; P2 sent to P1 clock [0,2]; P2 sent to P1 clock [0,3]; P1 received from P2 clock [1,2]; "
+    "P1 received from P2 clock [2,5]; P1 sent to P2 clock [3,5]; P2 received from P1 clock [3,9]"
+)
+JUMP = (
+    "P1 local clock [1,0]; P1 local clock [2,0]; P1 local clock [3,0]; P1 sent to P2 clock [4,0]; "
+    "P2 local clock [0,1]; P2 received from P1 clock [4,{}]"
+)
 COPIES = "a sent m1 to b; a sent m1 to {}; b received m1 from a; b received m1 from a"
 # The templates, the lines, the options, and the exit codes under words and under `as`.
 CASES = {
@@ -70,6 +78,9 @@ CASES = {
     "merged vectors": (VECTORS, ONE_WAY.format(3), "", 0, 0),
     "added vectors": (VECTORS, ONE_WAY.format(5), "", 3, 3),
     "an own entry with a sum": (VECTORS, THERE_AND_BACK, "", 3, 3),
+    "a sum beyond every count": (VECTORS, SUM_OF_SUMS, "", 3, 3),
+    "an own entry that jumps by an entry": (VECTORS, JUMP.format(6), "", 3, 3),
+    "an own entry that jumps further": (VECTORS, JUMP.format(60), "", 0, 0),
 }
 
 
@@ -172,6 +183,17 @@ def test_unread_lines_are_found_in_an_array_of_one_line(verb, code):
     report = dscheck.verify("app.json", rules=as_rules(LOCK)[1])
     lines = {finding.place.line for finding in report.traces[0].findings if finding.outcome == "unknown"}
     assert (report.exit_code(), lines) == (code, {2} if code else set())
+
+
+@pytest.mark.parametrize("indent", [None, pytest.param(2, marks=pytest.mark.second_tier)])
+@pytest.mark.parametrize("route", [as_words, as_rules])
+@pytest.mark.parametrize(("second", "code"), [(2, 3), (1, 0)])
+def test_nested_holds_are_compared_in_an_array(indent, route, second, code):
+    steps = [("c acquired", 0), ("c released", 0), ("a acquired", 1), ("a acquired", second)]
+    steps += [("a released", 1), ("a released", second)]
+    records = [{"message": f"{text} lock", **({"thread": thread} if thread else {})} for text, thread in steps]
+    Path("app.json").write_text(json.dumps(records, indent=indent), "utf-8")
+    assert run(["verify", "app.json", *route(LOCK), "--order", "total"]) == code
 
 
 @pytest.mark.parametrize(("second", "code"), [(30, 3), (10, 0)])

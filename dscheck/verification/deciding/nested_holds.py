@@ -13,6 +13,7 @@ import csv
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from itertools import count
 from typing import NamedTuple
 
@@ -20,6 +21,7 @@ from dscheck.traces.account import Cause
 from dscheck.traces.checks.semaphores import has_permits, with_lock_for_each_permit
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
+from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.header_fields import header_value, is_plain
@@ -31,11 +33,13 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.vocabulary import word_set, words_in
 from dscheck.traces.logs.meaning.word_classes import RELATION, SHARED_WORDS, TAKE, classes_in
 from dscheck.traces.logs.plain.unread_values import COUNTERS, IDS
-from dscheck.traces.logs.syntax.files.sources import can_read_again, open_source
+from dscheck.traces.logs.syntax.files.sources import Source, can_read_again, open_source
+from dscheck.traces.logs.syntax.json_documents import document_lines, is_document
 from dscheck.traces.logs.syntax.long_cells import with_long_cells
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, LEVEL
+from dscheck.traces.logs.syntax.skipped_lines import SkippedLines
 
-_BY_LINES = ("log", "ndjson", "text", "csv", "native")  # the formats with one line for each record
+_BY_LINES = ("log", "ndjson", "text", "csv", "native", "json")  # the formats in which a line locates a record
 _SPAN_FORMATS = ("otlp", "jaeger")
 # Times, durations and vectors may be equal at an acquire and a release by chance.
 _MEASURE = re.compile(
@@ -103,7 +107,7 @@ def _sign_of_threads(
     """Say why the acquires of a hold may be those of two threads, or return an empty string."""
     if any(name in trace.format for name in _SPAN_FORMATS):  # Their reader has joined the holds of nested spans.
         return "neither of their spans is the parent of the other"
-    if not all(step.text for step in steps):  # `plain.finer_nodes` compares the keys of a plain JSON array.
+    if not all(step.text for step in steps):  # `plain.finer_nodes` compares the keys of a plain export.
         return "" if is_plain(trace.header) else "its lines cannot be read again to compare them"
     begun = [list(_words_of(step)) for step in acquires]
     ended = [list(_words_of(step)) for step in steps if not step.event.holds]
@@ -198,7 +202,7 @@ def _holds_with_repeats(trace: Trace, files: Mapping[str, str]) -> Iterator[list
 
 
 def _lines_at(places: Sequence[Place], files: Mapping[str, str]) -> dict[Place, str]:
-    """Read the lines that are the whole record of one event, unlike the first line of an indented JSON object."""
+    """Read the records that have one event each. A line that is only the start of a record does not count."""
     wanted: defaultdict[str, set[int]] = defaultdict(set)
     for place, events in Counter(places).items():
         if events == 1 and place.file in files and can_read_again(files[place.file]):
@@ -206,9 +210,18 @@ def _lines_at(places: Sequence[Place], files: Mapping[str, str]) -> dict[Place, 
     return {
         Place(file, number): text
         for file, numbers in wanted.items()
-        for number, text in open_source(files[file]).lines()
+        for number, text in _records_in(open_source(files[file]))
         if number in numbers and text.count("{") <= text.count("}")
     }
+
+
+def _records_in(source: Source) -> Iterator[tuple[int, str]]:
+    """Yield the lines of a log, or the objects of a JSON document, with their numbers."""
+    if not is_document(source.head):
+        yield from source.lines()
+        return
+    with suppress(TraceError):  # The reader of native arrays knows further layouts.
+        yield from ((line, text) for line, _, text in document_lines(source, SkippedLines(source.name, permitted=True)))
 
 
 def _with_titles(rows: Mapping[Place, str], files: Mapping[str, str]) -> dict[Place, str]:
