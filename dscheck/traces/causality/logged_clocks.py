@@ -165,8 +165,8 @@ def _jumps_only_at_receives(table: ClockTable, jumps: Marks) -> Omission | None:
     skips = jumps & (previous >= 0) & (table.rises > row - row[previous])
     if not skips.any() or not table.is_receive[skips].all():
         return None
-    # A wrong merge adds an entry of some logged vector, and a tick. A longer jump needs events without a line.
-    skips &= table.rises <= max(table.values[~skips].max(), 1) + 1
+    # A wrong merge adds a count that some node has reached, and a tick. A longer jump needs events without a line.
+    skips &= table.rises <= max(table.counts[~skips].max(), 1) + 1
     if not skips.any():
         return None
     event = int(skips.argmax())
