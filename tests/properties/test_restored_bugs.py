@@ -175,7 +175,8 @@ def run_pytest(folder, *arguments):
         "--tb=line",
         *arguments,
     ]
-    environment = os.environ | {"PYTHONPATH": str(folder)}
+    # Python would keep the bytecode of a bug whose repair has the same length, and is made within the same second.
+    environment = os.environ | {"PYTHONPATH": str(folder), "PYTHONDONTWRITEBYTECODE": "1"}
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 
 

@@ -180,7 +180,7 @@ def test_clocks_never_stand_in_for_all_deliveries(seeds):
             }
             for record in records
         ]
-        report = verified(header, records, checks="causality")
+        report = verified(header, records, checks="causality", assume="uncompared-receives")
         assert report.outcome in ("rejected", "unknown"), (seed, str(report))
 
 
