@@ -30,6 +30,11 @@ UNNAMED_ENDS = "a locks lock=x; b locks lock={0}; a unlocks; b unlocks; a locks 
 OVERLAP = "a locks {0}; b locks {1}; a unlocks; b unlocks; c locks {2}; c unlocks"
 ROUNDS = "a wins round=1; b wins round={}; a resigns; b resigns"
 VALUES = "a applies SET value=x; b applies SET value=x; a applies SET value=y; b applies SET value={}"
+DELETES = "a applies SET key=x value=1; b applies SET key=x value=1; a applies DEL key=x; b applies DEL key={}"
+WHOLE_ENTRY = """--field 'entry=entry + " " + key + " " + value'"""
+BUILDS = "; ".join(f"{node} applies {entry} git_hash=c0ffee{node}" for entry in "xy" for node in "ab")
+NO_JOB = "b locks job=x; b unlocks job=x; a locks job=x; b locks; b unlocks; a unlocks job=x"
+NO_PART = "a locks db=1 job=x; b locks db=1 job=x; a unlocks job=x; b unlocks db=1 job=x"
 SLOTS = "a decides x slot=1; b decides x slot=1; a decides y slot=2; b decides {} slot=2"
 REFUSED = "db accepts 7 accepted=true; db accepts 2 accepted={}; db accepts 8 accepted=true"
 # The templates, the lines, the options, and the exit codes under words, under `as`, and under words beside an `as`.
@@ -58,6 +63,9 @@ CASES = {
     "two locks with unnamed releases": (LOCK, UNNAMED_ENDS.format("y"), "", "030"),
     "two stated locks with unnamed releases": (LOCK, UNNAMED_ENDS.format("y"), "--field lock=lock", "000"),
     "one lock with unnamed releases": (LOCK, UNNAMED_ENDS.format("x"), "", "111"),
+    "an acquire without its job": (LOCK, NO_JOB, "--field lock=job", "333"),
+    "an acquire of another lock": (LOCK, NO_JOB, "--field lock=job --assume unnamed-lock", "000"),
+    "a release without a part of its name": (LOCK, NO_PART, """--field 'lock=db + "/" + job'""", "133"),
     "shared holds": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "", "333"),
     "stated modes": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "--field mode=flock", "000"),
     "a semaphore": (LOCK, OVERLAP.format(*["permits=2"] * 3), "", "333"),
@@ -71,6 +79,10 @@ CASES = {
     "equal values": (APPLIED, VALUES.format("y"), "", "000"),
     "values of the entry": (APPLIED, VALUES.format("z"), """--field 'entry=entry + " " + value'""", "111"),
     "values beside the entry": (APPLIED, VALUES.format("z"), "--field entry=entry", "000"),
+    "different keys of a part": (APPLIED, DELETES.format("y"), WHOLE_ENTRY, "111"),
+    "equal keys of a part": (APPLIED, DELETES.format("x"), WHOLE_ENTRY, "000"),
+    "a key beside a stated entry": (APPLIED, DELETES.format("y"), "--field entry=value", "333"),
+    "the hash of a build": (APPLIED, BUILDS, "", "000"),
     "two slots": (DECIDED, SLOTS.format("y"), "", "333"),
     "two values of a slot": (DECIDED, SLOTS.format("z"), "", "111"),
     "a refused write": (WRITES, REFUSED.format("false"), "", "333"),
@@ -135,9 +147,32 @@ def test_each_proposed_option_decides(name, codes):
     assert {run([*command, *shlex.split(one)]) for one in re.findall(r"pass (--field .*?)\.(?:\s|$)", reason)} == codes
 
 
+@pytest.mark.parametrize(("value", "code"), [("z", 3), pytest.param("y", 0, marks=pytest.mark.second_tier)])
+def test_the_text_of_a_cell_is_a_key(value, code):
+    rows = ["message,value", "a applies SET,x", "b applies SET,x", "a applies SET,y", f"b applies SET,{value}", ""]
+    Path("app.csv").write_text("\n".join(rows), "utf-8")
+    assert run(["verify", "app.csv", *as_rules(APPLIED)]) == code
+
+
 @pytest.mark.second_tier
 @pytest.mark.parametrize(("second", "code"), [("y", 3), ("x", 1)])
 def test_a_key_counts_in_cited_lines_after_the_sample(second, code):
     turns = [f"{node} {verb} job=x" for node in "ab" * 400 for verb in ("locks", "unlocks")]
     write_log([*turns, *NAMED.format(second).replace("K", "job").split("; ")])
     assert run(["verify", "app.jsonl", *as_rules(LOCK)]) == code
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("success", "code"), [("false", 3), ("true", 1)])
+def test_a_cell_counts_in_cited_rows_after_the_sample(success, code):
+    turns = [f"{node} {verb},true" for node in "ab" * 400 for verb in ("locks", "unlocks")]
+    rows = ["message,success", "c locks,false", "c unlocks,true", *turns, "a locks,true", f"b locks,{success}"]
+    Path("app.csv").write_text("\n".join([*rows, "a unlocks,true", "b unlocks,true", ""]), "utf-8")
+    assert run(["verify", "app.csv", *as_rules(LOCK), "--order", "total"]) == code
+
+
+@pytest.mark.parametrize("route", [as_words, as_rules])
+def test_the_records_may_be_a_list_in_an_object(route):
+    records = [{"message": text} for text in ("a locks", "b locks", "a unlocks", "b unlocks")]
+    Path("app.json").write_text(json.dumps({"seed": 1, "events": records}, indent=2), "utf-8")
+    assert run(["verify", "app.json", *route(LOCK), "--order", "total"]) == 1

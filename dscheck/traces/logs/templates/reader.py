@@ -33,6 +33,7 @@ from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.files.file_names import node_of_file, service_of_file
 from dscheck.traces.logs.syntax.files.input_files import group_rotations, has_several_logs
 from dscheck.traces.logs.syntax.files.sources import Source, can_read_again, open_source
+from dscheck.traces.logs.syntax.json_documents import is_document
 from dscheck.traces.logs.syntax.read_options import LOG_FORMATS, ReadOptions
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, split_prefix, syslog_header
 from dscheck.traces.logs.syntax.shapes import VARYING
@@ -164,7 +165,12 @@ class RuleReader:
     def _read(self, path: str, form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
         source = open_source(path)
         is_quiet = options.run.among_others and not source.head.strip()
-        reader, why = choose(source, "log" if is_quiet else form, options)
+        try:
+            reader, why = choose(source, "log" if is_quiet else form, options)
+        except TraceError:
+            if form is not None or not is_document(source.head):
+                raise
+            reader, why = choose(source, form := "json", options)
         if self._rules.templates or is_quiet or self._needs_entries(source, reader.name, options):
             name = reader.name if reader.name in (*LOG_FORMATS, *SPANS, "csv") else "log"
             return self._traces(source, name, why, options)

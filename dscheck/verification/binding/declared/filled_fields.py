@@ -8,6 +8,7 @@ from typing import Any
 from dscheck.language.rules.event_fields import DeclaredField
 from dscheck.language.rules.matches import Match
 from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import ENTRY
 from dscheck.traces.events.packed_events import COMPOUND_TERM
 from dscheck.traces.events.stated_meanings import BY_ACTION
 from dscheck.traces.logs.sentences.captured_types import term_in
@@ -57,7 +58,8 @@ class FilledFields:
         self._unparsed = row.values if row else ()
         self._values: dict[str, dict[str | None, Any]] = {}  # by key and text
         for field in template.fields:
-            texts = self._filled(field) if template.optional_holes.isdisjoint(field.holes) else self._if_logged(field)
+            has_gaps = any(None in self._holes[hole] for hole in template.optional_holes.intersection(field.holes))
+            texts = self._if_logged(field) if has_gaps else self._filled(field)
             terms = set(texts) if field.key == "term" else ()
             is_compound = {type(term_in(text)) for text in terms if text is not None} == {str}
             key = COMPOUND_TERM if is_compound else field.key
@@ -77,9 +79,15 @@ class FilledFields:
         return parts[0] if len(parts) == 1 else list(map("".join, zip(*parts, strict=True)))
 
     def _if_logged(self, field: DeclaredField) -> list[str | None]:
-        """Fill a field that has optional holes, except in the matches that lack one of its values."""
-        rows = zip(*(self._holes[hole] for hole in field.holes), strict=True)
-        return [None if None in row else field.filled(dict(zip(field.holes, row, strict=True))) for row in rows]
+        """Fill a field with optional holes in the matches that have a value for it. Only an entry may lack a part."""
+        texts: list[str | None] = []
+        for at, row in enumerate(zip(*(self._holes[hole] for hole in field.holes), strict=True)):
+            is_absent = row.count(None) == len(row)
+            if None in row and not is_absent and field.key != ENTRY:
+                self.problems.setdefault(at, f"has no value for `{{{field.holes[row.index(None)]}}}`")
+            values = {hole: value or "" for hole, value in zip(field.holes, row, strict=True)}
+            texts.append(None if is_absent else field.filled(values))
+        return texts
 
     def _values_of_hole(self, hole: str) -> Sequence[str]:
         values = self._holes[hole]

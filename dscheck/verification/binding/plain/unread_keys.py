@@ -181,10 +181,14 @@ def unnamed_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
 
 
 def unclear_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
-    """The key that is read as the name of the lock may be none, and the value `-` may be a name."""
-    if binding.states("lock"):
-        return
+    """The key that is read as the name of the lock may be none, and the value `-` may be a name.
+
+    To state a usual key answers these doubts. To state another, such as `job`, says nothing about the lines without it.
+    """
+    is_stated = binding.states("lock")
     for column in topic.sources["lock"]:
+        if is_stated and rank_of_key(column.key, "lock") is not None:
+            return
         as_logged = Suggestion(f"each value of `{column.source}` is a lock of its own", fields={"lock": column.source})
         is_data = topic.is_of_critical_section and plain_name(column.key) == "key"
         if is_data and finding.outcome is TraceOutcome.ACCEPTED and len(column.names_at(topic.beginnings)) > 1:
@@ -196,9 +200,10 @@ def unclear_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
         names = topic.events.column if topic.events else None
         unnamed = topic.beginnings - column.values.keys()
         if names and not names.names_at(unnamed).isdisjoint(names.names_at(topic.beginnings - unnamed)):
-            problem = f"An acquire without `{column.source}` was taken for that of another lock."
+            problem = "An acquire without the name of its lock was taken for that of another lock."
             one = Suggestion("there is one lock", fields={"lock": '"lock"'})
-            yield checked(problem, one, f"{remedy_of(one)} {remedy_of(as_logged)}", name=DoubtName.UNNAMED_LOCK)
+            otherwise = f"If not, pass --assume {DoubtName.UNNAMED_LOCK.text}." if is_stated else remedy_of(as_logged)
+            yield checked(problem, one, f"{remedy_of(one)} {otherwise}", name=DoubtName.UNNAMED_LOCK)
         if "-" in column.placeholders:
             problem = f"A `{column.source}` of `-` was taken for a missing name."
             yield checked(problem, as_logged, "If it is one, log null instead.", must_decide=True)

@@ -76,7 +76,9 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
     compared = " ".join(text for column in columns for text in column.names_at(topic.rows))
     keys = [key for key in varying_keys(binding.recognition, ()) if _may_hold_entry(key) and f"{key}=" not in compared]
     if _is_digest(stated):  # It covers the command, whereas `cmd` may be just `SET`. But it need not cover the state.
-        keys = [key for key in keys if _is_digest(key) and not _is_constant_at_each_node(key, topic, binding)]
+        keys = list(filter(_is_digest, keys))
+    if read:
+        keys = [key for key in keys if not (_is_digest(key) and _is_constant_at_each_node(key, topic, binding))]
     for key in keys[:_MAX_ENTRY_KEYS]:
         suggestion = Suggestion(f"`{key}` is the entry", fields={"entry": key})
         problem = f"The nodes differ in `{key}`, which is not compared."

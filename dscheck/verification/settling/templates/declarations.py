@@ -1,6 +1,6 @@
 """Weighs the findings of a rule file with `as`, like those of `--word`, against what its templates skip."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property, partial
@@ -19,12 +19,12 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, settle
 from dscheck.traces.lifetimes.origins import origins_of
 from dscheck.traces.lifetimes.subjects import with_dated_subjects
-from dscheck.traces.logs.meaning.entries import entry_of_text
+from dscheck.traces.logs.meaning.entries import all_lines, entry_of_text
 from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.meaning.vocabulary import LEADING_ROLES, Meaning, rank_of_key
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
 from dscheck.traces.logs.sentences.kept_lines import KeptLines, MatchedLines
-from dscheck.traces.logs.sentences.lines import Sample, Sampled, Sentence, sentence_of
+from dscheck.traces.logs.sentences.lines import Sample, Sampled, Sentence, SentenceReader, form_of, sentence_of
 from dscheck.traces.logs.sentences.matching import Line
 from dscheck.traces.logs.sentences.words import BadWord, Word, meaning_named, word_of
 from dscheck.traces.logs.syntax.files.sources import open_source
@@ -98,7 +98,7 @@ class _DeclaredReading:
         self._events = packed(trace.events)
         self._origins = origins_of(trace)
         self._codes = self._codes_of_words([origin.match.template for origin in self._origins])
-        self._texts: dict[str, dict[int, str]] = {}  # the lines of the files that were read again
+        self._reread: dict[str, Mapping[int, str | Sentence]] = {}  # the lines of the file that was last read again
 
     def _codes_of_words(self, templates: Sequence[Template]) -> Numbers:
         """Return the position of each event's word among the `words`, or -1 if it has none."""
@@ -262,12 +262,22 @@ class _DeclaredReading:
         """Return a line from the sample, or else read its file again."""
         if place in self._sentences:
             return self._sentences[place]
-        if place.file not in self._texts:
-            self._texts = {place.file: dict(open_source(place.file).lines())}
-        text = self._texts[place.file].get(place.line, "").rstrip("\r\n")
+        if place.file not in self._reread:
+            self._reread = {place.file: self._lines_of(place.file)}
+        line = self._reread[place.file].get(place.line, "")
+        if isinstance(line, Sentence):
+            return line
         with suppress(DamagedLine):
-            return sentence_of(entry_of_text(text))
-        return Sentence(place.line, (text,), {}, is_prose=True)
+            return sentence_of(entry_of_text(line.rstrip("\r\n")))
+        return Sentence(place.line, (line,), {}, is_prose=True)
+
+    def _lines_of(self, file: str) -> Mapping[int, str | Sentence]:
+        """Return the lines of a file. A row of a table or an element of an array cannot be parsed by itself."""
+        options = self._run.context.options
+        if (form := form_of(file, options.format)) not in ("csv", "json"):
+            return dict(open_source(file).lines())
+        reader = SentenceReader(file, str(form), options.reading)
+        return {one.line: one for one in reader.sentences(all_lines, lambda _: True)}
 
     def _templates_under(self, other: Suggestion) -> list[Template]:
         templates = redeclared(other.words, self._declared)

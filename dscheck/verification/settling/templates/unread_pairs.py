@@ -12,14 +12,14 @@ from functools import cached_property, partial
 from typing import Any, NamedTuple
 
 from dscheck.base.wording import listed
-from dscheck.traces.errors import TraceError
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
-from dscheck.traces.events.event import Place
-from dscheck.traces.events.stated_meanings import AFTER_ENTRY, FIELDS_OF_CAPTURES, MEANINGS, VALUE_CAPTURES
+from dscheck.traces.events.event import ENTRY, Place
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, FIELDS_OF_CAPTURES, MEANINGS, stated_key
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Guess, GuessTopic
 from dscheck.traces.lifetimes.origins import Origin
+from dscheck.traces.logs.meaning.mapping.expressions import paths_in
 from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
 from dscheck.traces.logs.plain.locks import has_failed
 from dscheck.traces.logs.plain.records import record_of
@@ -77,25 +77,28 @@ class UnreadPairs:
             yield guess._replace(alternatives=partial(_without_names_of_events, guess))
 
     def _topic_of(self, check: str) -> Topic | None:
-        try:
-            return self._binding.recognition.topic(check) if self._keys else None
-        except TraceError:  # A declaration may fill a field in a way that no plain trace does.
-            return None
+        """Return the topic of a check, unless no pair is unread and every line has the same fields."""
+        is_open = self._keys or any(line.origin.match.template.optional_holes for line in self._lines)
+        return self._binding.recognition.topic(check) if is_open else None
 
     @cached_property
     def _binding(self) -> Binding:
+        fields = self._options.fields
+        # Under its usual key, a stated lock would also state that an acquire without it is of another lock.
+        keys = KEYS_OF_CAPTURES | ({"lock": stated_key("lock")} if "lock" in fields else {})
+        parts_of_entry = paths_in(fields.get(ENTRY, ""))
         records = []
         for line, declared, pairs in zip(self._lines, self._declared, self._pairs, strict=True):
-            values = {KEYS_OF_CAPTURES.get(name, name): typed_pair(text) for name, text in declared.items()}
+            values = {key: line.sentence.fields[key] for key in parts_of_entry if key in line.sentence.fields}
+            values |= {keys.get(name, name): typed_pair(text) for name, text in declared.items()}
             own = {EVENT: NAMES.get(line.meaning, line.meaning.value), "node": line.node, FILE: line.place.file}
-            own[AFTER_ENTRY] = line.origin.rest
-            records.append(record_of(line.place, LogRecord(pairs | values | own)))
-        present = {name for declared in self._declared for name in declared}
-        sources = {name: name if name in VALUE_CAPTURES else KEYS_OF_CAPTURES.get(name, name) for name in present}
-        stated = {name: sources.get(name, "null") for name in self._stated()}
+            records.append(record_of(line.place, LogRecord(pairs | values | own | {AFTER_ENTRY: line.origin.rest})))
+        sources = {name: keys.get(name, name) for name in set().union(*self._declared)}
+        stated = {name: sources.get(name, "null") for name in self._stated()} | {"node": "node", "event": EVENT}
+        if ENTRY in fields and ENTRY in sources:  # Its guess depends on the keys that it has.
+            stated[ENTRY] = fields[ENTRY]
         reading = replace(self._options.reading, mapping=None)
-        options = replace(self._options, words={}, fields=stated | {"node": "node", "event": EVENT}, reading=reading)
-        return Binding.of_records(records, options)
+        return Binding.of_records(records, replace(self._options, words={}, fields=stated, reading=reading))
 
     def _stated(self) -> Iterator[str]:
         """Yield the fields that no key may change: those of `--field`, a declared time, and fixed names."""
@@ -166,10 +169,11 @@ def _unread_pairs(line: DeclaredLine, declared: Mapping[str, str]) -> dict[str, 
     match, sentence = line.origin.match, line.sentence
     keys = kept_keys(tuple(sentence.fields), match.template.text, tuple(declared), frozenset())
     captured = " ".join(filter(None, match.texts[:-1]))
+    message = next(filter(match.template.exact.search, sentence.texts), "")
     return {
         key: sentence.fields[key]
         for key in keys
-        if key not in match.template.holes and f"{key}=" not in captured and sentence.fields[key] not in sentence.texts
+        if key not in match.template.holes and f"{key}=" not in captured and sentence.fields[key] != message
     }
 
 

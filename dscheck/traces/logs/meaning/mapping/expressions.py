@@ -18,8 +18,9 @@ from typing import Any
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.record import mutable
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import REPORTED_LEADER, Place
+from dscheck.traces.events.event import ENTRY, REPORTED_LEADER, Place
 from dscheck.traces.events.recorded_values import Map
+from dscheck.traces.events.stated_meanings import stated_key
 from dscheck.traces.events.tagged_values import encode
 from dscheck.traces.logs.meaning.detection.log_fields import Mapped
 from dscheck.traces.logs.syntax.clock_parsing import clock_in_text
@@ -44,6 +45,7 @@ NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "ro
 TIME_FIELDS = ("ts", "call", "return")
 _NAMES_OR_NUMBERS = ("group", "other.step", "other.step_of", f"other.{REPORTED_LEADER}")  # These read `1.0` as 1.
 _ID_FIELDS = ("node", "peer", "msg", "op", "lock", "key", *_NAMES_OR_NUMBERS)
+_ENTRY_FIELDS = (ENTRY, f"other.{ENTRY}", f"other.{stated_key(ENTRY)}")
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=False)
 _LARGEST_ID = 2**64
 _FUNCTION = lazy_pattern(r"(own|date|seconds|message_id)\((.*)\)")
@@ -168,7 +170,8 @@ def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Te
         if is_one_time:
             convert = partial(_timestamp, line) if function[1] == "date" else _seconds
             return _applied(convert, _path(function[2], place, line))
-    return _joined([_term(word, place, line) for word in _terms_in(text)], is_id=name in _ID_FIELDS)
+    terms = [_term(word, place, line) for word in _terms_in(text)]
+    return _joined(terms, is_id=name in _ID_FIELDS, is_entry=name in _ENTRY_FIELDS)
 
 
 def _terms_in(text: str) -> list[str]:
@@ -213,8 +216,11 @@ def _seconds(value: Any, _: str) -> Seconds:
     return Seconds(value)
 
 
-def _joined(terms: list[Term], *, is_id: bool) -> Term:
-    """Concatenate terms as a string. A single term keeps its type. In an id, a number or a cell `1.0` is 1."""
+def _joined(terms: list[Term], *, is_id: bool, is_entry: bool) -> Term:
+    """Concatenate terms as a string. A single term keeps its type.
+
+    In an id, a number or a cell `1.0` is 1. An entry may lack some of its parts, as `DEL` lacks a value.
+    """
     if len(terms) == 1:
         return terms[0]
     logged = [term for term in terms if term({}, "") is ABSENT]  # all but the constants
@@ -232,7 +238,9 @@ def _joined(terms: list[Term], *, is_id: bool) -> Term:
             elif value.__class__ is Dropped:
                 return value
             elif value is ABSENT or value is NULL:
-                return _other_part(logged, of, node)
+                other = _other_part(logged, of, node)
+                if not (is_entry and other.__class__ is Dropped):
+                    return other
             elif value.__class__ is float and value.is_integer():
                 parts.append(typed("msg", as_text(value)) if is_id else Text(as_text(value)))
                 kind = kind or JoinedWithPoint
