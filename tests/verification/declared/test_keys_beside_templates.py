@@ -17,6 +17,10 @@ IDS = {"{node} sends {msg}": ("send", "kind=send msg={msg}"), "{node} gets {msg}
 CLOCKS = {"{node} sends at {lc}": ("send", "kind=send lc={lc}"), "{node} gets at {lc}": ("recv", "kind=recv lc={lc}")}
 WRITES = {"{node} accepts {token}": ("fenced", "action=@fenced token={token}")}
 APPLIED = {"{node} applies {entry}": ("apply", "action=@apply entry={entry}")}
+RESTORED = {
+    "{node} applies {index} {entry}": ("apply", "action=@apply index={index} entry={entry}"),
+    "{node} loads a snapshot": ("recover", "action=recover"),
+}
 DECIDED = {"{node} decides {entry}": ("decide", "action=@decide entry={entry}")}
 
 SOME = "a sends m0; b gets m0; a sends m1 lamport=4; b gets m1 lamport={}"
@@ -35,6 +39,7 @@ WHOLE_ENTRY = """--field 'entry=entry + " " + key + " " + value'"""
 BUILDS = "; ".join(f"{node} applies {entry} git_hash=c0ffee{node}" for entry in "xy" for node in "ab")
 NO_JOB = "b locks job=x; b unlocks job=x; a locks job=x; b locks; b unlocks; a unlocks job=x"
 NO_PART = "a locks db=1 job=x; b locks db=1 job=x; a unlocks job=x; b unlocks db=1 job=x"
+SNAPSHOT = "a applies 1 x; a applies 2 y; a applies 3 z; b loads a snapshot {}; b applies 3 z"
 SLOTS = "a decides x slot=1; b decides x slot=1; a decides y slot=2; b decides {} slot=2"
 REFUSED = "db accepts 7 accepted=true; db accepts 2 accepted={}; db accepts 8 accepted=true"
 # The templates, the lines, the options, and the exit codes under words, under `as`, and under words beside an `as`.
@@ -83,6 +88,9 @@ CASES = {
     "equal keys of a part": (APPLIED, DELETES.format("x"), WHOLE_ENTRY, "000"),
     "a key beside a stated entry": (APPLIED, DELETES.format("y"), "--field entry=value", "333"),
     "the hash of a build": (APPLIED, BUILDS, "", "000"),
+    "a gap after a snapshot": (RESTORED, SNAPSHOT.format("index=1"), "", "333"),
+    "no gap after a snapshot": (RESTORED, SNAPSHOT.format("index=2"), "", "000"),
+    "a gap after a stated snapshot": (RESTORED, SNAPSHOT.format("last_index=1"), "--field index=last_index", "111"),
     "two slots": (DECIDED, SLOTS.format("y"), "", "333"),
     "two values of a slot": (DECIDED, SLOTS.format("z"), "", "111"),
     "a refused write": (WRITES, REFUSED.format("false"), "", "333"),
@@ -123,7 +131,7 @@ def beside_rules(templates):
 def rows():
     for name, (templates, lines, options, codes) in CASES.items():
         for route, code in zip((as_words, as_rules, beside_rules), map(int, codes), strict=True):
-            is_default = code != 0 and (route is as_rules or code != int(codes[1]) or templates is APPLIED)
+            is_default = code != 0 and (route is as_rules or code != int(codes[1]) or templates in (APPLIED, RESTORED))
             marks = () if is_default else pytest.mark.second_tier
             yield pytest.param(route, templates, lines, options, code, marks=marks, id=f"{name}-{route.__name__}")
 
@@ -176,3 +184,17 @@ def test_the_records_may_be_a_list_in_an_object(route):
     records = [{"message": text} for text in ("a locks", "b locks", "a unlocks", "b unlocks")]
     Path("app.json").write_text(json.dumps({"seed": 1, "events": records}, indent=2), "utf-8")
     assert run(["verify", "app.json", *route(LOCK), "--order", "total"]) == 1
+
+
+@pytest.mark.parametrize(("pair", "code"), [("", 0), (" part={}", 3)])
+def test_the_pair_of_its_node_is_no_part_of_an_entry(pair, code):
+    lines = [f"applies {entry} node={node}{pair.format(node)}\n" for entry in "xy" for node in "ab"]
+    Path("app.log").write_text("".join(lines), "utf-8")
+    assert run(["verify", "app.log", *as_rules({"applies {entry}": ("apply", "entry={entry}")})]) == code
+
+
+@pytest.mark.parametrize(("term", "code"), [(1, 1), pytest.param(2, 0, marks=pytest.mark.second_tier)])
+def test_a_term_may_be_in_the_group_of_raft(term, code):
+    steps = [("a", "became_leader", 1), ("a", "stepped_down", 1), ("b", "became_leader", term)]
+    records = [{"node": node, "event": event, "raft": {"term": number}} for node, event, number in steps]
+    assert dscheck.verify(records).exit_code() == code

@@ -14,6 +14,7 @@ from dscheck.traces.events.stated_meanings import (
     MEANINGS,
     RESOURCE,
     STATED_MEANINGS,
+    TEMPLATE,
     VALUE_CAPTURES,
     stated_key,
 )
@@ -232,6 +233,8 @@ class WordMatcher(WordFinder):
             line.dropped = {key: fields[key] for key in keys}
         if word.meaning is Meaning.FENCED and "node" in record:  # Later, each record gets some node.
             record[RESOURCE] = record["node"]
+        if word.meaning is Meaning.RECOVER:  # Its wording shows whether a key is the index of a snapshot.
+            record[TEMPLATE] = word.text
         if word.meaning in WITH_ENTRIES:
             self._add_rest(line, sentence, word, match)
         return line
@@ -280,7 +283,7 @@ class WordMatcher(WordFinder):
         elif match:
             rest = text_after_template(word, match)
             if "=" in rest:
-                read = (key for key in record if key in self._kept or _is_read_beside_entry(key))
+                read = (key for key in record if key in self._kept or is_read_beside_entry(key))
                 rest = without_pairs(rest, (key for key in read if key not in word.names))
             add_rest(record, word, rest)
             line.has_open_entry = True
@@ -413,7 +416,8 @@ def _replaced_keys(keys: tuple[str, ...], template: str, captures: tuple[str, ..
 
 
 @lru_cache(maxsize=1024)
-def _is_read_beside_entry(key: str) -> bool:
+def is_read_beside_entry(key: str) -> bool:
+    """Return whether a pair says whose entry a line has, or which, and so is no part of it."""
     is_of_node = rank_of_key(key, "node") is not None and not is_key_of_command(key) and key not in ("id", "peer")
     return is_of_node or key in ("index", "group", "ts")
 

@@ -1,5 +1,6 @@
 """What the checks and the rules see of a run of translated events."""
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -9,6 +10,7 @@ from typing import Any
 
 from dscheck.base.wording import counted, listed
 from dscheck.language.rules.template_patterns import SKIP
+from dscheck.language.rules.templates import Template
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
 from dscheck.traces.events.arrays import Numbers, np
@@ -21,7 +23,8 @@ from dscheck.traces.events.stated_values import is_hash, with_following_unit
 from dscheck.traces.lifetimes.crashes import repeated_crashes
 from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
 from dscheck.traces.lifetimes.subjects import with_dated_subjects, writers_in
-from dscheck.traces.logs.sentences.stated_captures import captures_resource
+from dscheck.traces.logs.sentences.matching import is_read_beside_entry
+from dscheck.traces.logs.sentences.stated_captures import captures_resource, without_pairs
 from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.service_logs.run_logs import START_BY_RUNNER
 from dscheck.traces.logs.templates.peer_lists import receivers
@@ -191,7 +194,8 @@ class DeclaredRun:
             if (offset := origin.declared_by_key.get("offset")) is not None:
                 context[at]["offset"] = with_following_unit(offset, rest)
             elif rest != SKIP:
-                context[at] |= {AFTER_ENTRY: rest, TEMPLATE: origin.match.template.word}
+                if rest := _without_read_pairs(rest, origin.match.template):
+                    context[at] |= {AFTER_ENTRY: rest, TEMPLATE: origin.match.template.word}
             elif is_hash(entry := origin.declared_by_key[ENTRY]):  # A template takes the dots for punctuation.
                 context[at][ENTRY] = f"{entry}…"
         of_resources = [action for action, row in BY_ACTION.items() if row.is_of_resource]
@@ -251,6 +255,14 @@ class DeclaredRun:
         named, _ = with_names(events, self._owners, self._trace.name)
         header = replace(self._trace.header, nodes=nodes_in(named))
         return replace(self._trace, header=header, events=named)
+
+
+def _without_read_pairs(rest: str, template: Template) -> str:
+    """Remove from the text after an entry the pairs that fill a field, or that name its node."""
+    if "=" not in rest:
+        return rest
+    keys = (key for key in re.findall(r"([\w.-]+)=", rest) if key not in template.exact.groupindex)
+    return without_pairs(rest, [key for key in keys if key in template.holes or is_read_beside_entry(key)])
 
 
 def _peer_with(nodes: Mapping[str, str], peer: str | None, rest: str) -> str | None:

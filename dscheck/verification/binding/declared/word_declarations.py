@@ -17,7 +17,7 @@ from dscheck.language.rules.template_patterns import DISCARD
 from dscheck.language.rules.templates import Template
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
-from dscheck.traces.events.event import ENTRY
+from dscheck.traces.events.event import ENTRY, INDEX
 from dscheck.traces.events.stated_meanings import (
     APPLY,
     FIELDS_OF_CAPTURES,
@@ -188,6 +188,9 @@ def with_stated_fields(templates: Sequence[Template], sources: Mapping[str, str]
         positions = [at for at, template in enumerate(templates) if _has_field(template, name, key)]
         if not (positions or (is_null and name in KEYS)):  # `ttl=null` only rules out a reading.
             raise WrongQuestion(f"--field {name}: no declared event has that field", "write it after `as`, or omit it")
+        if name == INDEX and any(RECOVERY in meanings_of(templates[at]) for at in positions):
+            # It may name only the key of a snapshot.
+            positions = [at for at in positions if is_null or INDEX not in fields_of(templates[at])] or positions
         for at in positions:
             values = fields_of(changed[at])
             if is_null:

@@ -10,11 +10,11 @@ Likewise `command` may be the entry, and `accepted=false` may say that a write w
 from collections import Counter
 
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.events.stated_meanings import AFTER_ENTRY, APPLY, stated_key
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, APPLY, TEMPLATE, stated_key
 from dscheck.traces.events.stated_values import REFUSAL, text_of
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.logs.meaning.snapshot_labels import rank_of_label
-from dscheck.traces.logs.meaning.vocabulary import STATED_NAMES, Meaning, plain_name, rank_of_key, word_set, words_in
+from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name, rank_of_key, word_set, words_in
 from dscheck.traces.logs.plain.topic import Topic
 from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of, unchecked
 from dscheck.verification.binding.plain.binding import Binding
@@ -97,11 +97,12 @@ def unread_snapshot_index(topic: Topic, binding: Binding, _: TraceFinding) -> Al
     if binding.states("index") or not topic.sources["index"]:
         return
     for recoveries in survey.events_of(Meaning.RECOVER):
-        if STATED_NAMES[Meaning.RECOVER] in recoveries.names:  # The doubts about a template suggest a capture.
-            continue
-        keys = {column.source: column.key for column in survey.logged if column.names_at(recoveries.rows())}
-        ranks = {source: rank_of_label(key, " ".join(recoveries.names)) for source, key in keys.items()}
-        if "index" not in keys.values() and any(ranks.values()):
+        rows = recoveries.rows()
+        templates = survey.columns[TEMPLATE].names_at(rows) if TEMPLATE in survey.columns else set()
+        keys = {column.source: column.key for column in survey.logged if column.names_at(rows)}
+        ranks = {source: rank_of_label(key, " ".join(templates or recoveries.names)) for source, key in keys.items()}
+        is_read = (stated_key("index") if templates else "index") in keys.values()  # A template reads only its capture.
+        if not is_read and any(ranks.values()):
             source = max(ranks, key=ranks.__getitem__)
             suggestion = Suggestion(f"`{source}` is the last index of a snapshot", fields={"index": source})
             problem = f"`{source}` is not read, but may say where a replica must go on."

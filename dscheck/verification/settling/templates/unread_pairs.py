@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from dscheck.base.wording import listed
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import ENTRY, Place
-from dscheck.traces.events.stated_meanings import AFTER_ENTRY, FIELDS_OF_CAPTURES, MEANINGS, stated_key
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, FIELDS_OF_CAPTURES, MEANINGS, TEMPLATE, stated_key
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Guess, GuessTopic
@@ -92,7 +92,8 @@ class UnreadPairs:
             values = {key: line.sentence.fields[key] for key in parts_of_entry if key in line.sentence.fields}
             values |= {keys.get(name, name): typed_pair(text) for name, text in declared.items()}
             own = {EVENT: NAMES.get(line.meaning, line.meaning.value), "node": line.node, FILE: line.place.file}
-            records.append(record_of(line.place, LogRecord(pairs | values | own | {AFTER_ENTRY: line.origin.rest})))
+            own |= {AFTER_ENTRY: line.origin.rest, TEMPLATE: line.origin.match.template.text}
+            records.append(record_of(line.place, LogRecord(pairs | values | own)))
         sources = {name: keys.get(name, name) for name in set().union(*self._declared)}
         stated = {name: sources.get(name, "null") for name in self._stated()} | {"node": "node", "event": EVENT}
         if ENTRY in fields and ENTRY in sources:  # Its guess depends on the keys that it has.
