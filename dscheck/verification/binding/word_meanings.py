@@ -1,20 +1,29 @@
 """Tells the words that state a meaning, such as `decide`, from those that rename an action to that name."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.base.diagnostics import SpecError, UserError
 from dscheck.traces.checks import clock_offsets
 from dscheck.traces.checks.definition import WrongQuestion
-from dscheck.traces.events.stated_meanings import APPLY, CHECKED_MEANINGS, OFFSET, VALUE_CAPTURES, StatedMeaning
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.stated_meanings import (
+    APPLY,
+    BY_ACTION,
+    CHECKED_MEANINGS,
+    OFFSET,
+    VALUE_CAPTURES,
+    StatedMeaning,
+)
 from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport
 from dscheck.verification.inputs.validation import allows_recognition
 
 
-def meanings_of_words(options: VerifyOptions) -> dict[str, StatedMeaning]:
+def meanings_of_words(options: VerifyOptions, files: Sequence[str]) -> dict[str, StatedMeaning]:
     """Return the left side of each word whose meaning needs a check, with that meaning.
 
     A spec may have an action, a model an operation, and a rule file an event that is called `apply` or `decide`.
@@ -35,13 +44,21 @@ def meanings_of_words(options: VerifyOptions) -> dict[str, StatedMeaning]:
     meanings = {text: CHECKED_MEANINGS[name.lower()] for text, name in words.items()}
     if any(meaning is OFFSET and "{" in text for text, meaning in meanings.items()):
         clock_offsets.require_skew(options)
-    if allows_recognition(options):  # Otherwise a file may state the meaning.
-        _require_meanings_of_fields(meanings.values(), options)
+    if allows_recognition(options) and not set(VALUE_CAPTURES).isdisjoint(options.fields):
+        _require_meanings_of_fields([*meanings.values(), *_meanings_in(files)], options)
     return meanings
 
 
+def _meanings_in(files: Sequence[str]) -> Iterator[StatedMeaning]:
+    """Yield the meanings that the first lines of some logs state themselves, as in `action=@apply`."""
+    for file in files:
+        with suppress(TraceError):  # The readers report it.
+            head = open_source(file).head
+            yield from (row for action, row in BY_ACTION.items() if action in head)
+
+
 def _require_meanings_of_fields(meanings: Collection[StatedMeaning], options: VerifyOptions) -> None:
-    """Raise `WrongQuestion` for a `--field` that no check would read, since no word says which lines have it."""
+    """Raise `WrongQuestion` for a `--field` that no check would read, since nothing says which lines have it."""
     read = {name for meaning in meanings for name in meaning.values}
     if APPLY.check in options.checks:  # It takes each record that has an entry.
         read.update(APPLY.values)

@@ -12,6 +12,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.stated_meanings import STATED_CHECKS
 from dscheck.traces.exclusion.holder_order import BY_LINES
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming
 from dscheck.traces.finding_kinds import FindingKind
@@ -29,7 +30,7 @@ from dscheck.traces.logs.syntax.files.sources import MatchedFile, NamedText, ori
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.plain import finer_nodes
-from dscheck.verification.binding.plain.alternatives import Alternatives, remedy_of
+from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of
 from dscheck.verification.binding.plain.binding import Binding, containers_of
 from dscheck.verification.binding.plain.guesses import guesses_about
 from dscheck.verification.binding.plain.suggestions import Suggestion, with_suggestion
@@ -181,6 +182,21 @@ class BoundRun:
             yield from guesses_about(topic, self._binding)
             if not topic.is_native:
                 yield Guess(GuessTopic.ORDER, FindingKind.UNCLEAR_READING, self._concatenated_logs)
+            elif self._is_by_lines(finding):
+                yield Guess(GuessTopic.TIME, FindingKind.UNCLEAR_READING, self._unread_time, [TraceOutcome.ACCEPTED])
+
+    def _is_by_lines(self, finding: TraceFinding) -> bool:
+        """Return whether a finding rests on the order of the lines, which nobody has stated."""
+        is_by_order = finding.check == LOCKS or (finding.check == LEADERS and not finding.counts.get("terms"))
+        is_stated = self._binding.options.reading.order is not None or self._binding.states("ts")
+        return is_by_order and not is_stated and not packed(self._run.trace.events).marks("time").any()
+
+    def _unread_time(self, _: TraceFinding) -> Alternatives:
+        """A plain trace takes its time from a key such as `sim_time`, which the readers of own fields do not."""
+        if (time := self._binding.recognition.time) is not None:
+            as_time = Suggestion(f"`{time.source}` is the time", fields={"ts": time.source})
+            problem = f"`{time.source}` may be a time, and contradicts the order of the lines."
+            yield checked(problem, as_time, f"If {_IN_ORDER.assumes}, pass --order total.")
 
     def _topic_of(self, finding: TraceFinding) -> Topic | None:
         """Return the topic that a finding rests on, unless nothing suggests that the records are worth a look."""
@@ -189,13 +205,16 @@ class BoundRun:
         has_no_terms = finding.check == LEADERS and not finding.counts.get("terms")
         may_lack_term = has_no_terms and not self._binding.mapping.is_partial
         has_signs = self._run.context.binding is not None or finding.check == CLOCKS or may_lack_term
+        is_of_mapping = finding.check in STATED_CHECKS and self._binding.options.reading.mapping is not None
+        has_signs = has_signs or is_of_mapping or self._is_by_lines(finding)
         is_open = finding.outcome is TraceOutcome.REJECTED or (has_signs and finding.outcome in VERDICTS)
         defines_events = self._binding.options.rules is not None or self._binding.options.spec is not None
-        if defines_events or not (is_open and finding.check in (LOCKS, LEADERS, CLOCKS)):
+        if defines_events or not (is_open and (is_of_mapping or finding.check in (LOCKS, LEADERS, CLOCKS))):
             return None
         try:
             self._binding = self._binding.with_records({witness.place for witness in finding.core})
-            topic = self._binding.recognition.own_topic(finding.check)
+            recognition = self._binding.recognition
+            topic = recognition.topic(finding.check) if is_of_mapping else recognition.own_topic(finding.check)
         except TraceError:  # The readers know more layouts than recognition does.
             return None
         return topic and replace(topic, is_native=True)

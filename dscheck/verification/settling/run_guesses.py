@@ -16,6 +16,7 @@ from dscheck.traces.events.durations import has_unit, in_unit
 from dscheck.traces.events.event import Fact
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.stated_meanings import STATED_CHECKS
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
@@ -98,7 +99,8 @@ def _may_rest_on_keys(result: TraceResult, run: Run) -> bool:
     return bool(
         result.outcome is TraceOutcome.REJECTED
         or single_leader.CHECK in accepted
-        or (mutual_exclusion.CHECK in accepted and has_lease)
+        or (mutual_exclusion.CHECK in accepted and (has_lease or not marks_of(trace.events, "time").any()))
+        or (run.reading.mapping is not None and not accepted.keys().isdisjoint(STATED_CHECKS))
         or (causality.CHECK in accepted and not has_clocks)
         or any(map(causality.has_unmatched_receives, result.findings))
         or (run.context.rules is not None and normalized(trace.edges.node_key) in HOST_KEYS)

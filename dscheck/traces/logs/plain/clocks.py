@@ -9,7 +9,7 @@ from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import THREAD
 from dscheck.traces.events.node_names import nodes_by_number
 from dscheck.traces.logs.meaning.detection.log_fields import NESTED_FIELDS
-from dscheck.traces.logs.meaning.vocabulary import ALIASES, KEYS, Meaning, plain_name
+from dscheck.traces.logs.meaning.vocabulary import ALIASES, KEYS, Meaning, plain_name, rank_of_key
 from dscheck.traces.logs.plain.messages import at_merges, read_messages
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
 from dscheck.traces.logs.plain.times import counts_ticks
@@ -144,6 +144,15 @@ def _readers_find_ids(survey: Survey) -> bool:
     columns = (survey.columns[key] for key in survey.keys if "." not in key)
     named = (column for column in columns if plain_name(column.key) in ("msg", *ALIASES["msg"]))
     return any(column.is_scalar_at(column.values) for column in named)
+
+
+def clock_field_of(column: Column) -> str | None:
+    """Return `lc`, `vc` or `hlc` if a key has a usual name of that clock, and such values."""
+    is_any_clock = rank_of_key(column.key, "clock") is not None
+    for field, holds in (("vc", _holds_vectors), ("lc", _holds_counts), ("hlc", _holds_pairs)):
+        if ((is_any_clock and field != "hlc") or rank_of_key(column.key, field) is not None) and holds(column):
+            return field
+    return None
 
 
 def vector_of(value: Any) -> dict[str, int] | list[int] | None:

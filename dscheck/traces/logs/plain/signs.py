@@ -40,7 +40,7 @@ _COMPOUND_TERM = lazy_pattern(r"""(?:term|ballot|epoch|view)"?\s*[=:]\s*(?:[\[{]
 _WORDS = (
     (("acquir", "grant", "obtain", "taken", "got", "enter", "entry", "critical", "cs_", "_cs", "stole"), _HOLD),
     (("became", "becom", "elect", "promot", "leadership", "leader_l", "takeover", "is_leader", "isleader"), _ROLE),
-    (("lamport", "logical", "clock", "vector", "lc_after", '"vc', " vc"), _CLOCK),
+    (("lamport", "logical", "clock", "clk", "vector", "lc_after", '"vc', " vc"), _CLOCK),
 )
 
 

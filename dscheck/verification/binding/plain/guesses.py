@@ -368,7 +368,7 @@ _GUESSES = (
     _Row(GuessTopic.EVENT, [APPLY.check], _ACCEPTED, entry_without_action),
     _Row(GuessTopic.EVENT, [FENCED.check], _REJECTED, refused_write),
     _Row(GuessTopic.EVENT, [FENCED.check], _ACCEPTED, single_token_in_records, kind=FindingKind.ONE_NODE),
-    _Row(GuessTopic.NAME, _HOLDERS, VERDICTS, unread_keys.unmapped_key),
+    _Row(GuessTopic.NAME, [*_HOLDERS, CLOCKS, *STATED_CHECKS], VERDICTS, unread_keys.unmapped_key),
     _Row(GuessTopic.TERM, [LEADERS], VERDICTS, unread_keys.unreadable_term),
     _Row(GuessTopic.NAME, [LEADERS], _REJECTED, unread_keys.unnamed_group),
     _Row(GuessTopic.TERM, [LEADERS], _REJECTED, unread_keys.term_in_a_text),
@@ -382,6 +382,7 @@ _GUESSES = (
 _OPEN_IN_OWN_FIELDS = (
     _semaphore,
     _expiry,
+    unread_scope,
     unread_keys.several_runs,
     unread_keys.unnamed_lock,
     unread_keys.unnamed_group,
@@ -390,4 +391,4 @@ _OPEN_IN_OWN_FIELDS = (
     unread_keys.term_in_a_text,
 )
 # A mapping file states what each name means, and has no field for a time limit.
-_ONLY_UNMAPPED = (_unread_messages, _dropped_beginning, _unread_beginning, _expiry)
+_ONLY_UNMAPPED = (_unread_messages, _dropped_beginning, _unread_beginning, _expiry, unread_entry)

@@ -18,14 +18,14 @@ from dscheck.traces.guesses import VERDICTS, Alternative
 from dscheck.traces.logs.meaning.detection.log_fields import message_text
 from dscheck.traces.logs.meaning.mapping.expressions import paths_in
 from dscheck.traces.logs.meaning.vocabulary import plain_name, rank_of_key, word_set, words_in
-from dscheck.traces.logs.plain.clocks import vector_of
+from dscheck.traces.logs.plain.clocks import clock_field_of, vector_of
 from dscheck.traces.logs.plain.leaders import reports_in
 from dscheck.traces.logs.plain.locks import SECTION, has_modes_of_a_lock, names_a_lock
 from dscheck.traces.logs.plain.message_keys import columns_with_members, has_id_in_name
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.survey import Column
 from dscheck.traces.logs.plain.times import comparable_times, counts_ticks, is_whole_time
-from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic, joined
+from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic, joined
 from dscheck.traces.logs.plain.unread_values import (
     GROUPS,
     MEASURES,
@@ -304,13 +304,16 @@ def unmapped_key(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
     if binding.mapping.is_partial:
         return
     is_rejected = finding.outcome is TraceOutcome.REJECTED
-    usual = {field: topic.sources.get(field) for field in ("term", "group")}
+    survey = binding.recognition.survey
+    usual = {field: topic.sources.get(field, []) for field in ("term", "group", "index", "holder", "parent")}
     if topic.check == LOCKS and is_rejected:
-        usual["mode"] = binding.recognition.survey.candidates("mode")
+        usual["mode"] = survey.candidates("mode")
+    if topic.check == CLOCKS and not is_rejected:  # Recognition has been told that there are no further clocks.
+        usual |= {field: [one for one in survey.logged if clock_field_of(one) == field] for field in CLOCK_FIELDS}
     for field, keys in usual.items():
-        if keys and not binding.states(field):
-            problem = f"The mapping has no rule for the key `{keys[0].source}`."
-            read = Suggestion(f"it is the {field}", fields={field: keys[0].source})
+        for key in [] if binding.states(field) else keys[:_MAX_KEYS]:
+            problem = f"The mapping has no rule for the key `{key.source}`."
+            read = Suggestion(f"it is the {field}", fields={field: key.source})
             remedy = remedy_of(Suggestion("it is not", fields={field: "null"}))
             yield checked(problem, read, f"{remedy_of(read)} {remedy}", must_decide=is_rejected)
 
@@ -518,7 +521,7 @@ def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
         field = "vc" if all(vectors) else "lc"
         if binding.states(field) or not key.covers(rows) or (field == "lc" and not counts_ticks(key)):
             continue
-        is_named = _NAMED_AS_A_CLOCK[field].search(key.key) is not None
+        is_named = _NAMED_AS_A_CLOCK[field].search(key.key) is not None or clock_field_of(key) == field
         is_of_nodes = field == "vc" and ("vector" in _words(key) or _has_own_entries(vectors, key, nodes))
         if not (may_be_name(key) or is_named or is_of_nodes):
             continue

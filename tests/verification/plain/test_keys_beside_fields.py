@@ -1,0 +1,66 @@
+"""A key that a plain trace would read decides no verdict unnoticed beside own fields, or beside a mapping file."""
+
+import json
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+from dscheck.cli.commands import run
+
+SENT = "a kind=send msg=m0; b kind=recv msg=m0; a kind=send msg=m1 {0}={1}; b kind=recv msg=m1 {0}={2}"
+TIMED = "; ".join(
+    f"{node} lock=L hold={hold} {{0}}={time}"
+    for node, hold, time in zip("aabbaa", ("true", "false") * 3, (10, 30, "{1}", 50, 60, 70), strict=True)
+)
+WRITES = "db action=@fenced token=1 holder=a; db action=@fenced token=2 holder=b; db action=@fenced token=2 holder={}"
+SLOTS = "a action=@decide entry=x slot=1; a action=@decide entry=y slot=2; b action=@decide entry={} slot=2"
+VALUES = "; ".join(
+    f"{node} action=@apply entry=SET value={value}" for node, value in zip("abab", [*"xxy", "{}"], strict=True)
+)
+FIELDS = ("kind", "msg", "lock", "hold", "action", "token", "entry")
+# The records, the options, and the exit codes as own fields and under a mapping of `FIELDS`.
+CASES = {
+    "a late `clock`": (SENT.format("clock", 4, 3), "", 1, 3),
+    "a right `clock`": (SENT.format("clock", 4, 5), "", 0, 0),
+    "a `clock` that is none": (SENT.format("clock", 4, 3), "--field lc=null", 0, 0),
+    "a late `clk`": (SENT.format("clk", 4, 3), "", 1, 3),
+    "a late `hlc`": (SENT.format("hlc", "[1040,4]", "[1040,3]"), "", 1, 3),
+    "a right `hlc`": (SENT.format("hlc", "[1040,4]", "[1040,5]"), "", 0, 0),
+    "an overlap by `t`": (TIMED.format("t", 20), "", 3, 3),
+    "an overlap by `elapsed`": (TIMED.format("elapsed", 20), "", 3, 3),
+    "no overlap by `t`": (TIMED.format("t", 40), "", 0, 0),
+    "lines in a stated order": (TIMED.format("t", 20), "--order total", 0, 0),
+    "a stated time": (TIMED.format("t", 20), "--field ts=t", 1, 1),
+    "two holders of a token": (WRITES.format("c"), "", 1, 3),
+    "one holder of each token": (WRITES.format("b"), "", 0, 0),
+    "two slots": (SLOTS.format("y"), "", 3, 3),
+    "two stated slots": (SLOTS.format("y"), "--field index=slot", 0, 0),
+    "two values of a slot": (SLOTS.format("z"), "", 1, 1),
+    "values of the entry": (VALUES.format("z"), """--field 'entry=entry + " " + value'""", 1, 2),
+    "a field of no meaning": (SENT.format("clock", 4, 5), "--field entry=clock", 2, 1),
+}
+
+
+def rows():
+    for name, (lines, options, *codes) in CASES.items():
+        for is_mapped, code in enumerate(codes):
+            marks = () if code else pytest.mark.second_tier
+            yield pytest.param(lines, options, is_mapped, code, marks=marks, id=name + " by a mapping" * is_mapped)
+
+
+def record_of(line, prefix):
+    pairs = re.findall(r"(\w+)=(\S+)", line)
+    values = {key: json.loads(text) if re.match(r"\d|\[|true|false", text) else text for key, text in pairs}
+    return {"node": line.partition(" ")[0]} | {prefix * (key in FIELDS) + key: one for key, one in values.items()}
+
+
+@pytest.mark.parametrize(("lines", "options", "is_mapped", "code"), list(rows()))
+def test_exit_code(lines, options, is_mapped, code, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    records = [record_of(line, "my_" * is_mapped) for line in lines.split("; ")]
+    Path("app.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records), "utf-8")
+    rules = (f"{key} = my_{key}\n" for key in FIELDS if f" {key}=" in lines)
+    Path("app.map").write_text("node = node\n" + "".join(rules), "utf-8")
+    assert run(["verify", "app.jsonl", *["--mapping", "app.map"] * is_mapped, *shlex.split(options)]) == code
