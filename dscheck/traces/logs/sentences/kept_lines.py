@@ -9,7 +9,7 @@ Splitting every line of a long log would take longer than its check. So only thr
 
 import re
 from collections import defaultdict
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
@@ -18,8 +18,10 @@ from dscheck.traces.events.arrays import Marks, Numbers, groups_of, np
 from dscheck.traces.events.event import Place
 from dscheck.traces.events.packed_events import CodedColumn, Numbering
 from dscheck.traces.events.stated_meanings import CHECKED_MEANINGS, STATED_MEANINGS
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
 from dscheck.traces.logs.meaning.word_classes import FILLER, classes_of, split_words
+from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
 from dscheck.traces.logs.plain.unread_values import Claim, contested_stretches
 from dscheck.traces.logs.sentences.matched_logs import MatchedLog
 from dscheck.traces.logs.sentences.matching import Line, node_keys
@@ -186,14 +188,16 @@ class MatchedLines:
 
         return cls(log.file, table.numbers, nodes, words, line_at, files)
 
-    def kept(self, cited: Collection[Place]) -> KeptLines:
+    def kept(self, cited: Collection[Place], findings: Iterable[TraceFinding]) -> KeptLines:
         """Select the lines that may show what a skipped value is. `cited` are the places that the findings show."""
         positions = set(range(self._first_count))
         numbers = [place.line for place in cited if place.file == self._file]
         for at in np.flatnonzero(np.isin(self._numbers, numbers) & self._may_be_kept).tolist() if numbers else ():
             is_own = (self._nodes[at:] == self._nodes[at]) & self._may_be_kept[at:]
             positions.update((at + np.flatnonzero(is_own)[:_NEAR]).tolist())
-        stretches, omitted = self._contested_stretches()
+        # Two holders that are taken for one node can only hide a violation.
+        is_open = any(one.check in (LOCKS, LEADERS) and one.outcome is not TraceOutcome.REJECTED for one in findings)
+        stretches, omitted = self._contested_stretches() if is_open else ([], None)
         lines = {at: self._line_at(at) for at in sorted(positions.union(*stretches))}
         kept = {at: KeptLine(self._file, line, line.word) for at, line in lines.items() if line.word}
         unsearched = None if omitted is None else Place(self._file, self._numbers.item(omitted))

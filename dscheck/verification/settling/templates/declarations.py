@@ -224,7 +224,7 @@ class _DeclaredReading:
                 words = CodedColumn(self._codes[own], self.words)
                 line_at = partial(self._line_at, own)
                 matched = MatchedLines(file, lines[own], self._events.nodes()[1][own], words, line_at, len(files))
-                kept.append(matched.kept(cited))
+                kept.append(matched.kept(cited, findings))
         return SkippedValues(self.words, self._stated_fields, kept)
 
     def _line_at(self, positions: Numbers, at: int) -> Line:
