@@ -90,7 +90,7 @@ def rule_run_for(sources: Sequence[str | Trace], options: VerifyOptions) -> Rule
         templates: Sequence[Template] = rules.templates
         if any(template.option for template in templates):
             templates = with_logged_keys(templates, sample())
-        rules = replace(rules, templates=tuple(with_stated_fields(templates, options.fields)))
+        rules = replace(rules, templates=tuple(with_stated_fields(templates, options.fields, sample)))
     return RuleRun(rules, options, sample, renames, meanings)
 
 

@@ -15,6 +15,7 @@ LOCK = {"{node} locks": ("acquire", "lock=L hold=true"), "{node} unlocks": ("rel
 ROLES = {"{node} wins": ("leader", "role=leader"), "{node} resigns": ("follower", "role=follower")}
 IDS = {"{node} sends {msg}": ("send", "kind=send msg={msg}"), "{node} gets {msg}": ("recv", "kind=recv msg={msg}")}
 CLOCKS = {"{node} sends at {lc}": ("send", "kind=send lc={lc}"), "{node} gets at {lc}": ("recv", "kind=recv lc={lc}")}
+HALF = {"{node} sends at {lc}": ("send", "kind=send lc={lc}"), "{node} gets": ("recv", "kind=recv")}
 WRITES = {"{node} accepts {token}": ("fenced", "action=@fenced token={token}")}
 APPLIED = {"{node} applies {entry}": ("apply", "action=@apply entry={entry}")}
 RESTORED = {
@@ -55,6 +56,8 @@ CASES = {
     "a right `logical`": (IDS, COUNTED.format(3).replace("K", "logical"), "", "000"),
     "a late clock under a second name": (IDS, TWO_NAMES.format(3), "", "133"),
     "a right clock under a second name": (IDS, TWO_NAMES.format(5), "", "000"),
+    "a late clock beside captured ones": (HALF, "a sends at 4; b gets lamport=3", "", "131"),
+    "a stated clock beside captured ones": (HALF, "a sends at 4; b gets lamport=3", "--field lc=lamport", "111"),
     "a late clock by an id": (CLOCKS, PAIRED.format(8, 7).replace("K", "mid"), "", "133"),
     "a right clock by an id": (CLOCKS, PAIRED.format(7, 8).replace("K", "mid"), "", "000"),
     "a late clock by a stamp": (CLOCKS, "a sends at 1; a sends at 5; b gets at 2 msg_ts=5", "", "133"),
@@ -79,6 +82,7 @@ CASES = {
     "no time limit": (LOCK, "a locks ttl=1s; b locks ttl=1s; b unlocks", "--field ttl=null", "111"),
     "two rounds": (ROLES, ROUNDS.format(2), "", "333"),
     "two rounds that are terms": (ROLES, ROUNDS.format(2), "--field term=round", "000"),
+    "two pods": (ROLES, "a wins podName=p1; b wins podName=p2; c wins podName=p1; a resigns; b resigns", "", "111"),
     "one round": (ROLES, ROUNDS.format(1), "", "111"),
     "different values": (APPLIED, VALUES.format("z"), "", "333"),
     "equal values": (APPLIED, VALUES.format("y"), "", "000"),

@@ -8,7 +8,7 @@ The word gives the field of its meaning, and one for each capture. `term` is add
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.base.source import Span
@@ -17,7 +17,7 @@ from dscheck.language.rules.template_patterns import DISCARD
 from dscheck.language.rules.templates import Template
 from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
-from dscheck.traces.events.event import ENTRY, INDEX
+from dscheck.traces.events.event import ENTRY
 from dscheck.traces.events.stated_meanings import (
     APPLY,
     FIELDS_OF_CAPTURES,
@@ -175,8 +175,12 @@ def _is_key_of(key: str, capture: str) -> bool:
     return key != "msg" and plain_name(key) in (capture, f"{capture}id", f"{capture}name")
 
 
-def with_stated_fields(templates: Sequence[Template], sources: Mapping[str, str]) -> list[Template]:
+def with_stated_fields(
+    templates: Sequence[Template], sources: Mapping[str, str], sample: Callable[[], Sample]
+) -> list[Template]:
     """Apply each `--field` to the declarations whose meaning has that field.
+
+    A declaration keeps its own value if its lines lack the stated keys, as an entry lacks the key of a snapshot.
 
     Raises:
         WrongQuestion: no declaration has a field, or its source is no key, text, or sum of those.
@@ -188,9 +192,9 @@ def with_stated_fields(templates: Sequence[Template], sources: Mapping[str, str]
         positions = [at for at, template in enumerate(templates) if _has_field(template, name, key)]
         if not (positions or (is_null and name in KEYS)):  # `ttl=null` only rules out a reading.
             raise WrongQuestion(f"--field {name}: no declared event has that field", "write it after `as`, or omit it")
-        if name == INDEX and any(RECOVERY in meanings_of(templates[at]) for at in positions):
-            # It may name only the key of a snapshot.
-            positions = [at for at in positions if is_null or INDEX not in fields_of(templates[at])] or positions
+        if not (is_null or name in OF_EVERY_EVENT):
+            keys = {path.partition(".")[0] for path in _parts_of(name, source, ())[1::2]} - {name}
+            positions = [at for at in positions if _takes_keys(templates[at], key, keys, sample)] or positions
         for at in positions:
             values = fields_of(changed[at])
             if is_null:
@@ -213,6 +217,14 @@ def _has_field(template: Template, name: str, key: str) -> bool:
         return RECV in meanings_of(template)
     rows = meanings_of(template)
     return any(name in row.captures for row in rows) or (key in fields_of(template) and name not in _SIDES)
+
+
+def _takes_keys(template: Template, field: str, keys: Collection[str], sample: Callable[[], Sample]) -> bool:
+    """Return false if a declaration fills a field by itself, and its lines have none of the keys that would do so."""
+    if len(fields_of(template).get(field, ())) < 2 or not keys:
+        return True
+    own = (*template.exact.groupindex, *(_keys_of(template, sample()) or ()))
+    return any(key.partition(".")[0] in keys for key in own)
 
 
 def _parts_of(name: str, source: str, present: Parts) -> Parts:

@@ -121,13 +121,13 @@ def _is_part_of_a_measure(column: Column, recognition: Recognition) -> bool:
 
 
 def _apart_from_nodes(columns: Iterable[Column], finding: TraceFinding, topic: Topic) -> Iterator[Column]:
-    """Omit the keys that the readers of own fields have made a part of the nodes, as `namespace` in `east/db-0`."""
-    nodes = [witness.node.split("/") for witness in finding.core if topic.has_native_events]
+    """Omit the keys that the readers have made a part of the nodes, as `namespace` in `east/db-0`."""
+    nodes = [witness.node.split("/") for witness in finding.core]
     for column in columns:
         names = column.names_at(topic.beginnings)
         having = [parts for parts in nodes if not names.isdisjoint(parts)]
         is_qualifier = any(len(parts) > 1 for parts in having)  # The first of two namesakes may lack it.
-        if not (is_qualifier or (nodes and having == nodes)):
+        if not (is_qualifier or (topic.has_native_events and nodes and having == nodes)):
             yield column
 
 
@@ -200,7 +200,7 @@ def unclear_lock(topic: Topic, binding: Binding, finding: TraceFinding) -> Alter
         names = topic.events.column if topic.events else None
         unnamed = topic.beginnings - column.values.keys()
         if names and not names.names_at(unnamed).isdisjoint(names.names_at(topic.beginnings - unnamed)):
-            problem = "An acquire without the name of its lock was taken for that of another lock."
+            problem = "An acquire that names no lock was taken for that of another lock."
             one = Suggestion("there is one lock", fields={"lock": '"lock"'})
             otherwise = f"If not, pass --assume {DoubtName.UNNAMED_LOCK.text}." if is_stated else remedy_of(as_logged)
             yield checked(problem, one, f"{remedy_of(one)} {otherwise}", name=DoubtName.UNNAMED_LOCK)
@@ -275,13 +275,18 @@ def unnamed_group(topic: Topic, binding: Binding, finding: TraceFinding) -> Alte
             continue
         if plain_name(key.key) in _ROUNDS and not topic.sources["term"]:
             yield _acquitting(Suggestion(f"`{key.source}` is the term", fields={"term": key.source}), as_read)
-        elif _words(key) & GROUPS or not (describes_nodes or _is_number(key, rows) or _names_an_actor(key)):
+        elif _suggests_group(key) or not (describes_nodes or _is_number(key, rows) or _names_an_actor(key)):
             groups.append(key)
     for some in _alone_and_together(groups):
         other = Suggestion(f"each {_listed(some)} has its own leader", fields={"group": joined([*some, *named])})
-        is_likely = any(_words(key) & GROUPS for key in some) or _is_shared(some, rows, recognition)
+        is_likely = any(map(_suggests_group, some)) or _is_shared(some, rows, recognition)
         if is_likely or not topic.has_native_events:  # The many keys of a service's logger are rarely groups.
             yield _acquitting(other, as_read, is_likely=is_likely)
+
+
+def _suggests_group(column: Column) -> bool:
+    """Return whether a key has a word such as `cluster` or `name`, and is no key of a node, as `pod_name` is."""
+    return bool(_words(column) & GROUPS) and not _names_an_actor(column)
 
 
 def unreadable_term(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:

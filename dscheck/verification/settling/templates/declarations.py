@@ -170,7 +170,7 @@ class _DeclaredReading:
     def _results_with(self, other: Suggestion) -> list[TraceResult]:
         """Verify the run with the further options of a suggestion."""
         try:
-            templates = with_stated_fields(self._rules.rules.templates, other.fields)
+            templates = with_stated_fields(self._rules.rules.templates, other.fields, self._rules.sample)
         except WrongQuestion as error:
             raise TraceError(Place(self._run.file, 0), str(error)) from None
         return self._results_of(templates, other.lease)
@@ -283,7 +283,7 @@ class _DeclaredReading:
         templates = redeclared(other.words, self._declared)
         # With further captures, the declarations say by themselves what the fields of the suggestion do.
         is_changed = any(text not in other.words for text in (word.text for word in self.words))
-        return templates if is_changed else with_stated_fields(templates, other.fields)
+        return templates if is_changed else with_stated_fields(templates, other.fields, self._rules.sample)
 
     def _results_under(self, other: Suggestion) -> list[TraceResult]:
         try:

@@ -112,7 +112,8 @@ class UnreadPairs:
         """Yield the reading that has the fields which a plain trace would get from the pairs."""
         keys: dict[str, list[str]] = {}
         for field, column in self._sources(topic):
-            if self._is_unread(column) and field not in self._options.fields:
+            fills_gap = any(field not in self._declared[row] for row in column.values)
+            if fills_gap and self._is_unread(column) and field not in self._options.fields:
                 keys.setdefault(field, []).append(column.source)
         for choice in range(max(map(len, keys.values()), default=0)):  # The lines may have two names for a field.
             fields = {field: sources[choice] for field, sources in keys.items() if choice < len(sources)}
