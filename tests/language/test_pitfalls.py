@@ -14,6 +14,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.language.pitfalls import DOUBTFUL, SUSPICIONS
 from dscheck.language.pitfalls.misspelt_locals import resembles
 from tests.support.fixtures.error_pages import PACKAGE, examples
+from tests.support.fixtures.tiered_cases import only_first
 from tests.support.oracles.agreement import system_of
 
 FRAME = """protocol P
@@ -225,7 +226,10 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize(("code", "text"), [(code, text) for code, texts in CASES.items() for text in texts])
+@pytest.mark.parametrize(
+    ("code", "text"),
+    [pytest.param(code, *one.values, marks=one.marks) for code, texts in CASES.items() for one in only_first(texts, 2)],
+)
 def test_warnings(code, text):
     assert codes(text) == code
 

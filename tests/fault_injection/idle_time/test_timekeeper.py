@@ -19,6 +19,7 @@ from dscheck.fault_injection.preloading import worker_variables
 from dscheck.host.executables import is_go
 from dscheck.run_results.runs import RunOutcome, RunVerdict
 from tests.support.fixtures.run_files import config_of, needs_linux, require_idle_time
+from tests.support.fixtures.tiered_cases import only_first
 
 pytestmark = needs_linux
 
@@ -169,7 +170,7 @@ connection.makefile("rb").read(100_000)
 }
 
 
-@pytest.mark.parametrize("name", UNSEEN_TIMERS)
+@pytest.mark.parametrize("name", only_first(UNSEEN_TIMERS))
 def test_clock_waits_for_a_timer_that_the_library_has_not_seen(name):
     code = f"import time; start = time.monotonic(){UNSEEN_TIMERS[name]}print('wait', time.monotonic() - start)"
     outcome, afterwards = kept(f"sleep {WAIT} > /dev/null & {PYTHON} -c {shlex.quote(code)}; kill $!", f"sleep {WAIT}")

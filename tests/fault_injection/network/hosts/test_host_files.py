@@ -67,7 +67,7 @@ def seen_by(node: str, folder: Path) -> dict[str, list[str]]:
 @pytest.mark.parametrize(
     ("user", "set_up"),
     [
-        pytest.param(AS_ORDINARY_USER, "", id="ordinary user"),
+        pytest.param(AS_ORDINARY_USER, "", id="ordinary user", marks=pytest.mark.second_tier),
         pytest.param(AS_ORDINARY_USER, OBSTACLES, id="ordinary user with obstacles", marks=pytest.mark.second_tier),
         pytest.param("", OBSTACLES, id="root with obstacles", marks=pytest.mark.slow),
     ],
