@@ -34,6 +34,7 @@ RULE_FILES = {
 }
 LOCK = "--word '{node} grabs=acquire' --word '{node} frees=release'"
 BARE = "--word grabs=acquire --word frees=release"
+NAMED_ACQUIRES = f"--rules sent.dsc {LOCK.replace('grabs', 'grabs {lock}')}"
 EXPIRY = "--rules sent.dsc --word '{node} grabs=acquire' --word frees=release"
 OWN_KEYS = "--spec dimmer.dsc --field node=lamp --field event=what --word SET=dim"
 THREADS = LOCK.replace("{node}", "{node} {node}")
@@ -237,8 +238,14 @@ CASES = {
     "such a release in a container": default(
         {"app.log": "db-1 | 10:00:01 a grabs\ndb-2 | 10:00:02 it frees\ndb-1 | 10:00:03 b grabs\n"}, EXPIRY, UNKNOWN
     ),
-    "a release without its lock": default(
-        log(TURNS), f"--rules sent.dsc {LOCK.replace('grabs', 'grabs {lock}')}", REFUSED
+    "a release without its lock": (log("a grabs x; b grabs y; a frees; b frees; b grabs x"), NAMED_ACQUIRES, ACCEPTED),
+    "an overlap before such a release of a lock": default(
+        log("a grabs x; b grabs x; a frees; b frees"), NAMED_ACQUIRES, REJECTED
+    ),
+    "an acquire without its lock": default(
+        log("b grabs x; b frees; a grabs x; b seizes; b frees; a frees"),
+        f"{NAMED_ACQUIRES} --word '{{node}} seizes=acquire'",
+        UNKNOWN,
     ),
     "terms with a letter": (log(TERMS.replace("term ", "term T")), "--rules roles.dsc", ACCEPTED),
     "one term with a letter": default(log(TERMS.replace("term 2", "term T1")), "--rules roles.dsc", REJECTED),

@@ -173,7 +173,8 @@ class DeclaredRun:
             renumber(events)
         if events.with_other_fields([ENTRY]).any():
             trace = replace(trace, header=header_with_field(trace.header, REPLICATED_LOG, True))
-        return with_named_holds(trace) if any(template.optional_holes for template in self._templates) else trace
+        may_lack_names = any(template.option or template.optional_holes for template in self._templates)
+        return with_named_holds(trace) if may_lack_names else trace
 
     def for_rules(self) -> Trace:
         """Return all matches of the rule file's own events, under their names."""

@@ -77,8 +77,9 @@ class UnreadPairs:
             yield guess._replace(alternatives=partial(_without_names_of_events, guess))
 
     def _topic_of(self, check: str) -> Topic | None:
-        """Return the topic of a check, unless no pair is unread and every line has the same fields."""
-        is_open = self._keys or any(line.origin.match.template.optional_holes for line in self._lines)
+        """Return the topic of a check, unless no pair is unread and every acquire has the same fields."""
+        holds = (own for line, own in zip(self._lines, self._declared, strict=True) if line.meaning is Meaning.ACQUIRE)
+        is_open = self._keys or len(set(map(frozenset, holds))) > 1
         return self._binding.recognition.topic(check) if is_open else None
 
     @cached_property
