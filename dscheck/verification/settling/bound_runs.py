@@ -30,7 +30,7 @@ from dscheck.traces.logs.syntax.files.sources import MatchedFile, NamedText, ori
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.plain import finer_nodes
-from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of
+from dscheck.verification.binding.plain.alternatives import Alternatives, checked, with_statement
 from dscheck.verification.binding.plain.binding import Binding, containers_of
 from dscheck.verification.binding.plain.guesses import guesses_about
 from dscheck.verification.binding.plain.suggestions import Suggestion, with_suggestion
@@ -129,7 +129,7 @@ class BoundRun:
         if result.outcome is TraceOutcome.UNKNOWN and statement and self._has_fields:
             return with_suggestion(result, statement, binding.files, binding.options)
         if result.outcome is TraceOutcome.UNKNOWN and statement and statement.fields.keys() - {"node"}:
-            return replace(result, advice=remedy_of(statement))
+            return replace(result, findings=tuple(map(with_statement, result.findings, statements)))
         return result
 
     def _with_assumed_order(self, finding: TraceFinding) -> TraceFinding:
@@ -203,8 +203,7 @@ class BoundRun:
         if self._reads_names:
             return self._binding.recognition.topic(finding.check)
         has_no_terms = finding.check == LEADERS and not finding.counts.get("terms")
-        may_lack_term = has_no_terms and not self._binding.mapping.is_partial
-        has_signs = self._run.context.binding is not None or finding.check == CLOCKS or may_lack_term
+        has_signs = self._run.context.binding is not None or finding.check == CLOCKS or has_no_terms
         is_of_mapping = finding.check in STATED_CHECKS and self._binding.options.reading.mapping is not None
         has_signs = has_signs or is_of_mapping or self._is_by_lines(finding)
         is_open = finding.outcome is TraceOutcome.REJECTED or (has_signs and finding.outcome in VERDICTS)

@@ -12,6 +12,7 @@ from dscheck.cli.commands import run
 
 # Each template has its meaning as a word, and its fields after `as`.
 LOCK = {"{node} locks": ("acquire", "lock=L hold=true"), "{node} unlocks": ("release", "lock=L hold=false")}
+NAMES = {text + " {lock}": (meaning, fields.replace("=L", "={lock}")) for text, (meaning, fields) in LOCK.items()}
 ROLES = {"{node} wins": ("leader", "role=leader"), "{node} resigns": ("follower", "role=follower")}
 IDS = {"{node} sends {msg}": ("send", "kind=send msg={msg}"), "{node} gets {msg}": ("recv", "kind=recv msg={msg}")}
 CLOCKS = {"{node} sends at {lc}": ("send", "kind=send lc={lc}"), "{node} gets at {lc}": ("recv", "kind=recv lc={lc}")}
@@ -39,6 +40,7 @@ DELETES = "a applies SET key=x value=1; b applies SET key=x value=1; a applies D
 WHOLE_ENTRY = """--field 'entry=entry + " " + key + " " + value'"""
 BUILDS = "; ".join(f"{node} applies {entry} git_hash=c0ffee{node}" for entry in "xy" for node in "ab")
 NO_JOB = "b locks job=x; b unlocks job=x; a locks job=x; b locks; b unlocks; a unlocks job=x"
+NO_DATABASE = "a locks x db=1; a unlocks x; b locks x db=1; b unlocks x"
 NO_PART = "a locks db=1 job=x; b locks db=1 job=x; a unlocks job=x; b unlocks db=1 job=x"
 SNAPSHOT = "a applies 1 x; a applies 2 y; a applies 3 z; b loads a snapshot {}; b applies 3 z"
 SLOTS = "a decides x slot=1; b decides x slot=1; a decides y slot=2; b decides {} slot=2"
@@ -74,6 +76,7 @@ CASES = {
     "an acquire without its job": (LOCK, NO_JOB, "--field lock=job", "333"),
     "an acquire of another lock": (LOCK, NO_JOB, "--field lock=job --assume unnamed-lock", "000"),
     "a release without a part of its name": (LOCK, NO_PART, """--field 'lock=db + "/" + job'""", "133"),
+    "a release without the database": (NAMES, NO_DATABASE, """--field 'lock=db + "/" + lock'""", "033"),
     "shared holds": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "", "333"),
     "stated modes": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "--field mode=flock", "000"),
     "a semaphore": (LOCK, OVERLAP.format(*["permits=2"] * 3), "", "333"),
@@ -89,6 +92,7 @@ CASES = {
     "values of the entry": (APPLIED, VALUES.format("z"), """--field 'entry=entry + " " + value'""", "111"),
     "values beside the entry": (APPLIED, VALUES.format("z"), "--field entry=entry", "000"),
     "different keys of a part": (APPLIED, DELETES.format("y"), WHOLE_ENTRY, "111"),
+    "a mistyped part": (APPLIED, DELETES.format("y"), WHOLE_ENTRY.replace("key", "kee"), "222"),
     "equal keys of a part": (APPLIED, DELETES.format("x"), WHOLE_ENTRY, "000"),
     "a key beside a stated entry": (APPLIED, DELETES.format("y"), "--field entry=value", "333"),
     "the hash of a build": (APPLIED, BUILDS, "", "000"),

@@ -19,7 +19,11 @@ SLOTS = "a action=@decide entry=x slot=1; a action=@decide entry=y slot=2; b act
 VALUES = "; ".join(
     f"{node} action=@apply entry=SET value={value}" for node, value in zip("abab", [*"xxy", "{}"], strict=True)
 )
-FIELDS = ("kind", "msg", "lock", "hold", "action", "token", "entry")
+SNAPSHOT = (
+    "a action=@apply entry=x index=1; a action=@apply entry=y index=2; a action=@apply entry=z index=3; "
+    "b action=recover snapshot_index={}; b action=@apply entry=z index=3"
+)
+FIELDS = ("index", "kind", "msg", "lock", "hold", "action", "token", "entry")
 # The records, the options, and the exit codes as own fields and under a mapping of `FIELDS`.
 CASES = {
     "a late `clock`": (SENT.format("clock", 4, 3), "", 1, 3),
@@ -39,6 +43,10 @@ CASES = {
     "two stated slots": (SLOTS.format("y"), "--field index=slot", 0, 0),
     "two values of a slot": (SLOTS.format("z"), "", 1, 1),
     "values of the entry": (VALUES.format("z"), """--field 'entry=entry + " " + value'""", 1, 2),
+    "different values": (VALUES.format("z"), "", 3, 3),
+    "equal values": (VALUES.format("y"), "", 0, 0),
+    "a gap after a snapshot": (SNAPSHOT.format(1), "", 3, 3),
+    "no gap after a snapshot": (SNAPSHOT.format(2), "", 0, 0),
     "a field of no meaning": (SENT.format("clock", 4, 5), "--field entry=clock", 2, 1),
 }
 
@@ -64,3 +72,19 @@ def test_exit_code(lines, options, is_mapped, code, tmp_path, monkeypatch):
     rules = (f"{key} = my_{key}\n" for key in FIELDS if f" {key}=" in lines)
     Path("app.map").write_text("node = node\n" + "".join(rules), "utf-8")
     assert run(["verify", "app.jsonl", *["--mapping", "app.map"] * is_mapped, *shlex.split(options)]) == code
+
+
+@pytest.mark.parametrize(("received", "code"), [(2, 3), pytest.param(6, 0, marks=pytest.mark.second_tier)])
+def test_a_partial_mapping_may_lack_a_clock(received, code, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("app.csv").write_text(f"node,message,id,lamport\na,out,m1,5\nb,in,m1,{received}\n", "utf-8")
+    Path("app.map").write_text("kind = message\n  out -> send\n  in -> recv\nmsg = id\n", "utf-8")
+    assert run(["verify", "app.csv", "--mapping", "app.map"]) == code
+
+
+@pytest.mark.parametrize(("term", "code"), [(1, 3), pytest.param(2, 0, marks=pytest.mark.second_tier)])
+def test_own_roles_may_have_their_term_in_the_group_of_raft(term, code, tmp_path):
+    steps = [("a", "leader", 1), ("a", "follower", 1), ("b", "leader", term)]
+    records = (json.dumps({"node": node, "role": role, "raft": {"term": number}}) for node, role, number in steps)
+    (file := tmp_path / "app.jsonl").write_text("".join(f"{record}\n" for record in records), "utf-8")
+    assert run(["verify", str(file), "--order", "total"]) == code

@@ -8,9 +8,17 @@ from typing import Any, NamedTuple
 from dscheck.base.record import record
 from dscheck.base.wording import hint, listed
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import ENTRY, Place
 from dscheck.traces.events.stated_meanings import stated_key
-from dscheck.traces.logs.meaning.mapping.expressions import ABSENT, NULL, Dropped, MappingLine, Text, expression
+from dscheck.traces.logs.meaning.mapping.expressions import (
+    ABSENT,
+    NULL,
+    Dropped,
+    MappingLine,
+    Text,
+    expression,
+    paths_in,
+)
 from dscheck.traces.logs.meaning.vocabulary import (
     MESSAGE_IDS,
     MESSAGE_OBJECTS,
@@ -174,6 +182,9 @@ class Survey:
             source = re.sub(rf'(?<![\w."]){field}(?![\w."])', stated_key(field), source)
         if source in self.columns:
             return self.columns[source]
+        if field == ENTRY and " + " in source:  # An entry may lack a part, so a mistyped one would go unnoticed.
+            for part in paths_in(source):
+                self._column_of(field, part)
         place = Place(self.records[0].place.file, 0)
         term = expression(source, place, MappingLine(0, f"{field} = {source}", ""), field)
         values = {}

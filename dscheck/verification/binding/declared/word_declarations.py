@@ -181,6 +181,7 @@ def with_stated_fields(
     """Apply each `--field` to the declarations whose meaning has that field.
 
     A declaration keeps its own value if its lines lack the stated keys, as an entry lacks the key of a snapshot.
+    That would give one lock or group two names, so there it does not.
 
     Raises:
         WrongQuestion: no declaration has a field, or its source is no key, text, or sum of those.
@@ -192,7 +193,7 @@ def with_stated_fields(
         positions = [at for at, template in enumerate(templates) if _has_field(template, name, key)]
         if not (positions or (is_null and name in KEYS)):  # `ttl=null` only rules out a reading.
             raise WrongQuestion(f"--field {name}: no declared event has that field", "write it after `as`, or omit it")
-        if not (is_null or name in OF_EVERY_EVENT):
+        if not (is_null or name in (*OF_EVERY_EVENT, *_OF_WHOLE_HOLDS)):
             keys = {path.partition(".")[0] for path in _parts_of(name, source, ())[1::2]} - {name}
             positions = [at for at in positions if _takes_keys(templates[at], key, keys, sample)] or positions
         for at in positions:

@@ -370,6 +370,7 @@ _GUESSES = (
     _Row(GuessTopic.EVENT, [FENCED.check], _ACCEPTED, single_token_in_records, kind=FindingKind.ONE_NODE),
     _Row(GuessTopic.NAME, [*_HOLDERS, CLOCKS, *STATED_CHECKS], VERDICTS, unread_keys.unmapped_key),
     _Row(GuessTopic.TERM, [LEADERS], VERDICTS, unread_keys.unreadable_term),
+    _Row(GuessTopic.TERM, [LEADERS], VERDICTS, unread_keys.nested_term),
     _Row(GuessTopic.NAME, [LEADERS], _REJECTED, unread_keys.unnamed_group),
     _Row(GuessTopic.TERM, [LEADERS], _REJECTED, unread_keys.term_in_a_text),
     _Row(GuessTopic.EVENT, _HOLDERS, _REJECTED, _unread_ending),
@@ -388,7 +389,8 @@ _OPEN_IN_OWN_FIELDS = (
     unread_keys.unnamed_group,
     unread_keys.unmapped_key,
     unread_keys.unreadable_term,
+    unread_keys.nested_term,
     unread_keys.term_in_a_text,
 )
 # A mapping file states what each name means, and has no field for a time limit.
-_ONLY_UNMAPPED = (_unread_messages, _dropped_beginning, _unread_beginning, _expiry, unread_entry)
+_ONLY_UNMAPPED = (_unread_messages, _dropped_beginning, _unread_beginning, _expiry)

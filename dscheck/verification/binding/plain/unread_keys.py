@@ -12,6 +12,7 @@ from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import THREAD, Place
+from dscheck.traces.events.stated_meanings import STATED_CHECKS
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, Alternative
@@ -300,21 +301,37 @@ def unreadable_term(topic: Topic, binding: Binding, _: TraceFinding) -> Alternat
             yield checked(problem, term, remedy_of(Suggestion("it is no term", fields={"term": "null"})))
 
 
+def nested_term(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
+    """The readers of own fields do not look into an object such as `raft`."""
+    if not topic.is_native or finding.counts.get("terms") or binding.states("term"):
+        return
+    for key in binding.recognition.survey.candidates("term"):
+        if "." in key.source and key.names_at(topic.beginnings):
+            term = Suggestion(f"`{key.source}` is the term", fields={"term": key.source})
+            otherwise = remedy_of(Suggestion("it is no term", fields={"term": "null"}))
+            yield checked(f"`{key.source}` was not read.", term, otherwise)
+
+
 def _least_like_a_number(values: Collection[str]) -> str:
     return shortened(min(values, key=lambda value: (value.isdecimal(), value)))
 
 
 def unmapped_key(topic: Topic, binding: Binding, finding: TraceFinding) -> Alternatives:
-    """A mapping of all fields may lack the rule for a key that has a usual name, such as `term`."""
-    if binding.mapping.is_partial:
+    """A mapping may lack the rule for a key that has a usual name, such as `term`."""
+    if binding.options.reading.mapping is None:
         return
     is_rejected = finding.outcome is TraceOutcome.REJECTED
     survey = binding.recognition.survey
-    usual = {field: topic.sources.get(field, []) for field in ("term", "group", "index", "holder", "parent")}
-    if topic.check == LOCKS and is_rejected:
-        usual["mode"] = survey.candidates("mode")
-    if topic.check == CLOCKS and not is_rejected:  # Recognition has been told that there are no further clocks.
-        usual |= {field: [one for one in survey.logged if clock_field_of(one) == field] for field in CLOCK_FIELDS}
+    usual: dict[str, list[Column]] = {}
+    if topic.check in STATED_CHECKS:
+        usual = {field: topic.sources.get(field, []) for field in ("group", "lock", "holder", "parent")}
+        usual["index"] = [one for one in topic.sources.get("index", []) if _is_number(one, list(one.values))]
+    elif topic.check == CLOCKS and not is_rejected:
+        usual = {field: [one for one in survey.logged if clock_field_of(one) == field] for field in CLOCK_FIELDS}
+    elif not binding.mapping.is_partial:  # Otherwise the readers detect these.
+        usual = {field: topic.sources.get(field, []) for field in ("term", "group")}
+        if topic.check == LOCKS and is_rejected:
+            usual["mode"] = survey.candidates("mode")
     for field, keys in usual.items():
         for key in [] if binding.states(field) else keys[:_MAX_KEYS]:
             problem = f"The mapping has no rule for the key `{key.source}`."

@@ -10,11 +10,12 @@ Likewise `command` may be the entry, and `accepted=false` may say that a write w
 from collections import Counter
 
 from dscheck.traces.doubt_names import DoubtName
-from dscheck.traces.events.stated_meanings import AFTER_ENTRY, APPLY, TEMPLATE, stated_key
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, APPLY, RECOVERY, TEMPLATE, stated_key
 from dscheck.traces.events.stated_values import REFUSAL, text_of
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.logs.meaning.snapshot_labels import rank_of_label
-from dscheck.traces.logs.meaning.vocabulary import Meaning, plain_name, rank_of_key, word_set, words_in
+from dscheck.traces.logs.meaning.vocabulary import Meaning, Name, plain_name, rank_of_key, word_set, words_in
+from dscheck.traces.logs.plain.survey import Events
 from dscheck.traces.logs.plain.topic import Topic
 from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of, unchecked
 from dscheck.verification.binding.plain.binding import Binding
@@ -82,7 +83,10 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
     for key in keys[:_MAX_ENTRY_KEYS]:
         suggestion = Suggestion(f"`{key}` is the entry", fields={"entry": key})
         problem = f"The nodes differ in `{key}`, which is not compared."
-        if read:
+        if "entry" in binding.mapping.names:
+            remedy = f'If it belongs to the entry, append `+ " " + {key}` to that rule of the mapping file.'
+            yield checked(problem, suggestion, remedy, name=DoubtName.UNCOMPARED_KEY)._replace(statement=None)
+        elif read:
             remedy = f"If it belongs to the entry, pass --field 'entry={read[0]} + \" \" + {key}'."
             if read[0] == "entry":
                 remedy += " If not, pass --field entry=entry."
@@ -94,19 +98,27 @@ def unread_entry(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
 def unread_snapshot_index(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
     """Try a key of the recoveries, such as `last_index`, as the index after which a replica must go on."""
     survey = binding.recognition.survey
-    if binding.states("index") or not topic.sources["index"]:
+    if "index" in binding.options.fields or not topic.sources["index"]:
         return
-    for recoveries in survey.events_of(Meaning.RECOVER):
+    action = survey.columns.get("action")
+    own = [Events(action, {RECOVERY.action: Name(Meaning.RECOVER)})] if action else []
+    for recoveries in survey.events_of(Meaning.RECOVER) or own:
         rows = recoveries.rows()
         templates = survey.columns[TEMPLATE].names_at(rows) if TEMPLATE in survey.columns else set()
         keys = {column.source: column.key for column in survey.logged if column.names_at(rows)}
         ranks = {source: rank_of_label(key, " ".join(templates or recoveries.names)) for source, key in keys.items()}
         is_read = (stated_key("index") if templates else "index") in keys.values()  # A template reads only its capture.
-        if not is_read and any(ranks.values()):
-            source = max(ranks, key=ranks.__getitem__)
-            suggestion = Suggestion(f"`{source}` is the last index of a snapshot", fields={"index": source})
-            problem = f"`{source}` is not read, but may say where a replica must go on."
+        if is_read or not any(ranks.values()):
+            continue
+        source = max(ranks, key=ranks.__getitem__)
+        words = {RECOVERY.action: Meaning.RECOVER} if recoveries in own else {}
+        suggestion = Suggestion(f"`{source}` is the last index of a snapshot", fields={"index": source}, words=words)
+        problem = f"`{source}` is not read, but may say where a replica must go on."
+        if binding.options.reading.mapping is None:
             yield checked(problem, suggestion, remedy_of(suggestion), name=DoubtName.SNAPSHOT_INDEX)
+        else:
+            remedy = f"If {suggestion.assumes}, add `index = {source}` to the mapping file."
+            yield checked(problem, suggestion, remedy, name=DoubtName.SNAPSHOT_INDEX)._replace(statement=None)
 
 
 def _is_constant_at_each_node(key: str, topic: Topic, binding: Binding) -> bool:

@@ -32,7 +32,7 @@ from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
 from dscheck.traces.verdict import TraceResult
 from dscheck.verification.binding.declared.word_declarations import fields_of, with_stated_fields
-from dscheck.verification.binding.plain.alternatives import remedy_of
+from dscheck.verification.binding.plain.alternatives import with_further_remedy, with_statement
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.binding.rule_runs import RuleRun
 from dscheck.verification.settling.pass_context import PassContext, Run
@@ -162,10 +162,7 @@ class _DeclaredReading:
         if finding.check not in self._checks or finding.outcome not in VERDICTS:
             return finding
         check = partial(finding_under, self._results_with, result, finding)
-        finding, statement = settle(finding, pairs.guesses(finding.check), check)
-        if statement is None or not statement.fields or (advice := remedy_of(statement)) in finding.reason:
-            return finding
-        return _with_advice(finding, advice)
+        return with_statement(*settle(finding, pairs.guesses(finding.check), check))
 
     def _results_with(self, other: Suggestion) -> list[TraceResult]:
         """Verify the run with the further options of a suggestion."""
@@ -320,7 +317,7 @@ class _DeclaredReading:
         if finding.check == LEADERS and finding.outcome is TraceOutcome.ACCEPTED and is_worded:
             return with_only_holder(finding, self.nodes_with({Meaning.LEADER}))
         if statement and finding.outcome is TraceOutcome.UNKNOWN and (advice := self._stating(statement)):
-            return _with_advice(finding, advice)
+            return with_further_remedy(finding, advice)
         return finding
 
     def _stating(self, other: Suggestion) -> str:
@@ -340,10 +337,6 @@ class _DeclaredReading:
             steps.append("declare " + " and ".join(f"`{line}`" for line in lines))
         place = "" if present.issubset(other.words) else " instead of the present wording"
         return f"If {other.assumes}, {', and '.join(steps)}{place}." if steps else ""
-
-
-def _with_advice(finding: TraceFinding, advice: str) -> TraceFinding:
-    return replace(finding, reason=f"{finding.reason}\n{advice}", remedy=f"{finding.remedy}\n{advice}")
 
 
 def _has_named_and_fixed_locks(templates: Sequence[Template]) -> bool:
