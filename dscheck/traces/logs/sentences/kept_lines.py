@@ -196,7 +196,8 @@ class MatchedLines:
             is_own = (self._nodes[at:] == self._nodes[at]) & self._may_be_kept[at:]
             positions.update((at + np.flatnonzero(is_own)[:_NEAR]).tolist())
         # Two holders that are taken for one node can only hide a violation.
-        is_open = any(one.check in (LOCKS, LEADERS) and one.outcome is not TraceOutcome.REJECTED for one in findings)
+        outcomes = {one.outcome for one in findings if one.check in (LOCKS, LEADERS)}
+        is_open = TraceOutcome.ACCEPTED in outcomes or TraceOutcome.UNKNOWN in outcomes
         stretches, omitted = self._contested_stretches() if is_open else ([], None)
         lines = {at: self._line_at(at) for at in sorted(positions.union(*stretches))}
         kept = {at: KeptLine(self._file, line, line.word) for at, line in lines.items() if line.word}
