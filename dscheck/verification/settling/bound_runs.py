@@ -134,7 +134,7 @@ class BoundRun:
 
     def _with_assumed_order(self, finding: TraceFinding) -> TraceFinding:
         recognition = self._binding.recognition
-        is_by_order = finding.check == LOCKS or (finding.check == LEADERS and not finding.counts.get("terms"))
+        is_by_order = _rests_on_order(finding)
         is_assumed = finding.outcome is TraceOutcome.ACCEPTED or (
             finding.outcome in VERDICTS and recognition.has_one_turn_each
         )
@@ -187,9 +187,8 @@ class BoundRun:
 
     def _is_by_lines(self, finding: TraceFinding) -> bool:
         """Return whether a finding rests on the order of the lines, which nobody has stated."""
-        is_by_order = finding.check == LOCKS or (finding.check == LEADERS and not finding.counts.get("terms"))
         is_stated = self._binding.options.reading.order is not None or self._binding.states("ts")
-        return is_by_order and not is_stated and not packed(self._run.trace.events).marks("time").any()
+        return _rests_on_order(finding) and not is_stated and not packed(self._run.trace.events).marks("time").any()
 
     def _unread_time(self, _: TraceFinding) -> Alternatives:
         """A plain trace takes its time from a key such as `sim_time`, which the readers of own fields do not."""
@@ -255,6 +254,10 @@ class BoundRun:
                 if trace := self._trace_under(suggestion):
                     self._results[key] = self._run.decided(trace, self._options_under(suggestion))
         return counterpart(finding, self._results[key])
+
+
+def _rests_on_order(finding: TraceFinding) -> bool:
+    return finding.check == LOCKS or (finding.check == LEADERS and not finding.counts.get("terms"))
 
 
 def _without_tie_in_time(finding: TraceFinding, recognition: Recognition) -> TraceFinding:

@@ -181,7 +181,7 @@ def with_stated_fields(
     """Apply each `--field` to the declarations whose meaning has that field.
 
     A declaration keeps its own value if its lines lack the stated keys, as an entry lacks the key of a snapshot.
-    That would give one lock or group two names, so there it does not.
+    Locks and groups are the exception, since one of them would then have two names.
 
     Raises:
         WrongQuestion: no declaration has a field, or its source is no key, text, or sum of those.
