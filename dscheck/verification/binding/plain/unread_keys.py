@@ -543,7 +543,7 @@ def unread_clock(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
         field = "vc" if all(vectors) else "lc"
         if binding.states(field) or not key.covers(rows) or (field == "lc" and not counts_ticks(key)):
             continue
-        is_named = _NAMED_AS_A_CLOCK[field].search(key.key) is not None or clock_field_of(key) == field
+        is_named = _NAMED_AS_A_CLOCK[field].search(key.key) is not None
         is_of_nodes = field == "vc" and ("vector" in _words(key) or _has_own_entries(vectors, key, nodes))
         if not (may_be_name(key) or is_named or is_of_nodes):
             continue
