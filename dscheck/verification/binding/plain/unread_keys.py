@@ -17,6 +17,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, Alternative
 from dscheck.traces.logs.meaning.detection.log_fields import message_text
+from dscheck.traces.logs.meaning.detection.node_keys import NAMING_LABELS
 from dscheck.traces.logs.meaning.mapping.expressions import paths_in
 from dscheck.traces.logs.meaning.vocabulary import plain_name, rank_of_key, word_set, words_in
 from dscheck.traces.logs.plain.clocks import clock_field_of, vector_of
@@ -38,6 +39,7 @@ from dscheck.traces.logs.plain.unread_values import (
     is_shared,
 )
 from dscheck.traces.logs.syntax.times.timestamps import DATE_EXAMPLE
+from dscheck.traces.logs.syntax.writer_labels import label_of
 from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of, unchecked
 from dscheck.verification.binding.plain.binding import Binding
 from dscheck.verification.binding.plain.suggestions import Suggestion
@@ -134,6 +136,8 @@ def _apart_from_nodes(columns: Iterable[Column], finding: TraceFinding, topic: T
 
 def _names_an_actor(column: Column) -> bool:
     """Return whether a key is one of a node. But a lock or a leader may well be that of a task, a user or a service."""
+    if label_of(column.source.replace('"', "")) in NAMING_LABELS:  # `k8s.pod.name`
+        return True
     return rank_of_key(column.key, "node") is not None and _words(column).isdisjoint(("task", "user", "service"))
 
 

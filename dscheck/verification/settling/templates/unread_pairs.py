@@ -24,6 +24,7 @@ from dscheck.traces.logs.meaning.vocabulary import Meaning, rank_of_key
 from dscheck.traces.logs.plain.locks import has_failed
 from dscheck.traces.logs.plain.records import record_of
 from dscheck.traces.logs.plain.survey import Column
+from dscheck.traces.logs.plain.times import counts_ticks
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS, Topic
 from dscheck.traces.logs.sentences.lines import Sentence, typed_pair
 from dscheck.traces.logs.sentences.matching import EVENT, KEYS_OF_CAPTURES, NAMES, kept_keys
@@ -36,7 +37,8 @@ from dscheck.verification.binding.plain.suggestions import Suggestion
 
 _SIDES = {"to": Meaning.SEND, "from": Meaning.RECV}
 _FIELDS = frozenset(name for row in MEANINGS.values() for name in row.captures)
-_FIXED = ("ts", "lock", "group")
+_SCOPES = ("lock", "group")
+_FIXED = ("ts", *_SCOPES)
 _ONLY_SUCCESSES = "If so, let the template match only the lines of those that succeed."
 
 
@@ -112,7 +114,7 @@ class UnreadPairs:
     def _recognized(self, topic: Topic, finding: TraceFinding) -> Alternatives:
         """Yield the reading that has the fields which a plain trace would get from the pairs."""
         keys: dict[str, list[str]] = {}
-        for field, column in self._sources(topic):
+        for field, column in self._sources(topic, finding):
             fills_gap = any(field not in self._declared[row] for row in column.values)
             if fills_gap and self._is_unread(column) and field not in self._options.fields:
                 keys.setdefault(field, []).append(column.source)
@@ -124,14 +126,14 @@ class UnreadPairs:
             is_rejected = finding.outcome is TraceOutcome.REJECTED
             yield checked(problem, Suggestion(claims, fields=fields), otherwise, must_decide=is_rejected)
 
-    def _sources(self, topic: Topic) -> Iterator[tuple[str, Column]]:
+    def _sources(self, topic: Topic, finding: TraceFinding) -> Iterator[tuple[str, Column]]:
         """Yield each field of `--field` with the columns from which the events of a topic get it."""
         rows = topic.events.rows() if topic.events else topic.rows
         for field, columns in topic.sources.items():
             for column in (column for column in columns if column.names_at(rows)):
                 if field == "msg" and rank_of_key(column.key, "stamp") is not None:
                     yield "stamp", column
-                elif field in _FIELDS:
+                elif field in _FIELDS and (field not in _SCOPES or len(column.names_at(rows)) > 1):
                     yield field, column
         if topic.events and not any("msg" in declared for declared in self._declared):  # An id pairs by itself.
             for side, meaning in _SIDES.items():
@@ -140,7 +142,9 @@ class UnreadPairs:
                 )
                 yield from ((side, column) for column in peers if column.names_at(topic.events.rows(meaning)))
         time = self._binding.recognition.time
-        if time and topic.check in (LOCKS, LEADERS) and not any(line.has_time for line in self._lines):
+        is_by_lines = topic.check in (LOCKS, LEADERS) and not any(line.has_time for line in self._lines)
+        # A date in an unknown layout cannot be tried, and leaves a rejection by the order of the lines standing.
+        if time and is_by_lines and (counts_ticks(time) or finding.outcome is TraceOutcome.ACCEPTED):
             yield "ts", time
 
     def _is_unread(self, column: Column) -> bool:
