@@ -105,6 +105,14 @@ def with_unread_threads(acceptance: TraceFinding, case: Case) -> TraceFinding:
     return with_doubts_of_threads(acceptance, with_crash_effects(case.trace), case.files)
 
 
+def skipped_by_pattern(acceptance: TraceFinding, case: Case) -> Iterator[Alternative[Trace]]:
+    """Yield the events with what the user's regular expression skips. That of a known system skips nothing of use."""
+    if case.trace.format == "text" and not case.trace.system:
+        from dscheck.verification.deciding.skipped_by_patterns import skipped_counters
+
+        yield from skipped_counters(acceptance, case.trace, case.options.reading, case.files)
+
+
 def ordered_by_counting(finding: TraceFinding, case: Case) -> TraceFinding:
     """Repeat a check that lacks the order of two holders, with each nth delivery after the nth send of its channel."""
     trace = case.trace

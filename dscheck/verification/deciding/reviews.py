@@ -90,6 +90,7 @@ def _settling(
 
 _COARSE_TIMES = _settling(GuessTopic.TIME, FindingKind.WHOLE_SECONDS, cases.coarse_times)
 _COARSER_UNITS = _settling(GuessTopic.UNIT, FindingKind.UNIT_OF_TIME, cases.coarser_units)
+_PATTERNS = _settling(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, cases.skipped_by_pattern)
 _PIPES = _settling(
     GuessTopic.ORDER, FindingKind.NOT_ORDERED, lambda found, case: reordering_pipes(found, case.trace, case.file)
 )
@@ -145,6 +146,8 @@ OF_A_FINDING: Sequence[Review[Case]] = (
         ACCEPTED,
         lambda found, case: with_rests_compared(found, case.trace, case.repeat),
     ),
+    # A regular expression may skip a term or a clock, which no key then shows.
+    Review("skipped by a pattern", (single_leader.CHECK, causality.CHECK), ACCEPTED, _PATTERNS),
     # The times may be those at which Go has replayed a cached test.
     Review("cached test", EVERY_CHECK, APPLIED, cases.unless_test_is_cached),
 )

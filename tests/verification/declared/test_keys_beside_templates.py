@@ -23,6 +23,7 @@ RESTORED = {
     "{node} applies {index} {entry}": ("apply", "action=@apply index={index} entry={entry}"),
     "{node} loads a snapshot": ("recover", "action=recover"),
 }
+RESTARTED = {text.replace("loads a snapshot", "is up"): meant for text, meant in RESTORED.items()}
 DECIDED = {"{node} decides {entry}": ("decide", "action=@decide entry={entry}")}
 
 SOME = "a sends m0; b gets m0; a sends m1 lamport=4; b gets m1 lamport={}"
@@ -97,6 +98,8 @@ CASES = {
     "a key beside a stated entry": (APPLIED, DELETES.format("y"), "--field entry=value", "333"),
     "the hash of a build": (APPLIED, BUILDS, "", "000"),
     "a gap after a snapshot": (RESTORED, SNAPSHOT.format("index=1"), "", "333"),
+    "a gap after a restart": (RESTARTED, SNAPSHOT.format("index=1").replace("loads a snapshot", "is up"), "", "333"),
+    "no gap after a restart": (RESTARTED, SNAPSHOT.format("index=2").replace("loads a snapshot", "is up"), "", "000"),
     "no gap after a snapshot": (RESTORED, SNAPSHOT.format("index=2"), "", "000"),
     "a gap after a stated snapshot": (RESTORED, SNAPSHOT.format("last_index=1"), "--field index=last_index", "111"),
     "two slots": (DECIDED, SLOTS.format("y"), "", "333"),

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.cli.commands import run
+from tests.support.fixtures.tiered_cases import default, tiered
 
 SENT = "a kind=send msg=m0; b kind=recv msg=m0; a kind=send msg=m1 {0}={1}; b kind=recv msg=m1 {0}={2}"
 TIMED = "; ".join(
@@ -88,3 +89,31 @@ def test_own_roles_may_have_their_term_in_the_group_of_raft(term, code, tmp_path
     records = (json.dumps({"node": node, "role": role, "raft": {"term": number}}) for node, role, number in steps)
     (file := tmp_path / "app.jsonl").write_text("".join(f"{record}\n" for record in records), "utf-8")
     assert run(["verify", str(file), "--order", "total"]) == code
+
+
+ROLES = (r"(?<ts>\d+) (?<node>\w+) (?<role>\w+) .*", "1 a leader in term 1; 2 a follower in term 1; 3 b leader {}")
+MESSAGES = (r"(?<node>\w+) (?<kind>\w+) (?<msg>\w+) .*", "a send m1 clock=4; b recv m1 {}")
+
+
+@pytest.mark.parametrize(
+    ("layout", "last", "options", "code"),
+    tiered(
+        [
+            default(ROLES, "in term 1", "", 3),
+            default(ROLES, "from term 2 to term 1", "", 3),
+            (ROLES, "in term 2", "", 0),
+            (ROLES, "from term 1 to term 2", "", 0),
+            (ROLES, "after 1 vote", "", 0),
+            (ROLES, "in term 1", "--field term=null", 0),
+            default(MESSAGES, "clock=3", "", 3),
+            (MESSAGES, "clock=5", "", 0),
+            (MESSAGES, "clock=3:15", "", 0),
+            (MESSAGES, "clock=3", "--field lc=null", 0),
+            (MESSAGES, "clock=3", "--assume unread-clock", 0),
+        ]
+    ),
+)
+def test_a_pattern_may_skip_a_term_or_a_clock(layout, last, options, code, tmp_path):
+    pattern, lines = layout
+    (file := tmp_path / "app.log").write_text(lines.format(last).replace("; ", "\n") + "\n", "utf-8")
+    assert run(["verify", str(file), "--pattern", pattern, *options.split()]) == code

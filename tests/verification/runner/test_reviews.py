@@ -164,6 +164,14 @@ VERDICTS = {
         "unknown: part of an entry",
         "accepted",
     ),
+    "skipped by a pattern": (
+        Input(
+            "1|a|leader|won term=1 ; 2|a|follower|lost ; 3|b|leader|won term=1",
+            options={"pattern": r"(?<ts>\d+)\|(?<node>\w+)\|(?<role>\w+)\|.*"},
+        ),
+        "unknown: other reading",
+        "accepted",
+    ),
     "cached test": (
         Input(
             go_json(

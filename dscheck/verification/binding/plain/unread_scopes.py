@@ -107,6 +107,7 @@ def unread_snapshot_index(topic: Topic, binding: Binding, _: TraceFinding) -> Al
         templates = survey.columns[TEMPLATE].names_at(rows) if TEMPLATE in survey.columns else set()
         keys = {column.source: column.key for column in survey.logged if column.names_at(rows)}
         ranks = {source: rank_of_label(key, " ".join(templates or recoveries.names)) for source, key in keys.items()}
+        ranks |= {source: ranks[source] or 1 for source, key in keys.items() if key == "index"}  # A name would read it.
         is_read = (stated_key("index") if templates else "index") in keys.values()  # A template reads only its capture.
         if is_read or not any(ranks.values()):
             continue
