@@ -140,6 +140,12 @@ CASES = {
     "a skipped session": (holds("P{node} {verb} of session {value}", "1+1 1-1 2+1", LEADS), TURNS, 3, 1),
     "sessions that differ": (holds("P{node} {verb} of session {value}", "1+1 1-1 2+2", LEADS), TURNS, 0),
     "sessions that overlap": (holds("P{node} {verb} of session {value}", "1+1 2+2 1-1", LEADS), TURNS, 1),
+    "a skipped term before the previous one": (
+        ["P1 is the boss of term 2 (previous term 0)", "P1 retires", "P2 is the boss of term 2 (previous term 1)"],
+        TURNS,
+        3,
+        1,
+    ),
     "skipped terms that differ": ([*TERMS, "P3 is the boss of term 3"], f"{TURNS} --strict", 0),
     "skipped terms that overlap": (TERMS[::2], BOSS, 3, 0),
     "a term that no template can capture": (

@@ -30,6 +30,11 @@ MEASURES = IDS | word_set(
     "iteration iter timestamp uptime bytes size total"
 )
 COUNTERS = MEASURES | word_set("round pass loop cycle step turn entry ticket after clock term epoch")
+# After one of these words, a term or a clock is not the present one of the node, as in `last log term 3`.
+OF_OTHERS = word_set(
+    "last log prev previous old stale lower higher from sender remote peer message msg request observed cluster "
+    "expected wall training"
+)
 RUNS = RUN_WORDS | {"seed"}
 NAMESPACES = RUNS | word_set("cluster namespace tenant db database")
 GROUPS = NAMESPACES | word_set("partition ring election lease lock service topic zone region set name scope job room")

@@ -20,7 +20,7 @@ from dscheck.traces.logs.meaning.vocabulary import Meaning, word_set
 from dscheck.traces.logs.meaning.word_classes import SHARED_WORDS, classes_of
 from dscheck.traces.logs.plain import unread_values
 from dscheck.traces.logs.plain.topic import LEADERS, LOCKS
-from dscheck.traces.logs.plain.unread_values import COUNTERS, GROUPS, NAMESPACES, Overlapping
+from dscheck.traces.logs.plain.unread_values import COUNTERS, GROUPS, NAMESPACES, OF_OTHERS, Overlapping
 from dscheck.traces.logs.sentences.captured_types import term_in
 from dscheck.traces.logs.sentences.kept_lines import KeptLine, KeptLines, Token
 from dscheck.traces.logs.sentences.longer_templates import with_capture
@@ -226,7 +226,8 @@ class SkippedValues:
             terms = [value for value in values if _is_term(value)]
             if is_accepted and not terms:  # A session of each leader would excuse any overlap.
                 terms = [value for value in values if value.is_number and not _LIKE_TERMS.isdisjoint(value.label[-1:])]
-            for term in terms[-1:]:  # `from term 2 to term 3`
+            present = [term for term in terms if OF_OTHERS.isdisjoint(term.label[-2:-1])]
+            for term in (present or terms)[-1:]:  # `from term 2 to term 3`
                 tokens |= term.tokens
         other = self._captured(tokens, "term", "it is the term") if tokens else None
         has_two_leaders = unread_values.is_shared((line.claim.node, token.text) for line, token in tokens.items())
