@@ -25,6 +25,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, working
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative
 from dscheck.traces.lifetimes.crashes import has_claims_as_fields, may_depend_on_other_lines, with_crash_effects
+from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of
 from dscheck.traces.logs.meaning.vocabulary import rank_of_key
 from dscheck.traces.options import VerifyOptions
 
@@ -105,12 +106,13 @@ def with_unread_threads(acceptance: TraceFinding, case: Case) -> TraceFinding:
     return with_doubts_of_threads(acceptance, with_crash_effects(case.trace), case.files)
 
 
-def skipped_by_pattern(acceptance: TraceFinding, case: Case) -> Iterator[Alternative[Trace]]:
+def skipped_by_pattern(finding: TraceFinding, case: Case) -> Iterator[Alternative[Trace]]:
     """Yield the events with what the user's regular expression skips. That of a known system skips nothing of use."""
-    if case.trace.format == "text" and not case.trace.system:
+    reading = case.options.reading
+    if (reading.pattern or (reading.mapping and mapping_of(reading).pattern)) and not case.trace.system:
         from dscheck.verification.deciding.skipped_by_patterns import skipped_counters
 
-        yield from skipped_counters(acceptance, case.trace, case.options.reading, case.files)
+        yield from skipped_counters(finding, case.trace, reading, case.files)
 
 
 def ordered_by_counting(finding: TraceFinding, case: Case) -> TraceFinding:

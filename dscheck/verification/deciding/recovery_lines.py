@@ -5,6 +5,7 @@ b loads snapshot 1       To the check this is a reorganization, after which b ma
 """
 
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.traces.account import Cause, Doubt
@@ -13,16 +14,19 @@ from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.replicated_log import RECOVERED_INDEX
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
-from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.events.stated_meanings import RECOVER
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import INDEX, Place, Trace
+from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.stated_meanings import APPLY, RECOVER
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import Alternative
-from dscheck.traces.logs.meaning.snapshot_labels import STATE_TRANSFER
+from dscheck.traces.logs.meaning.snapshot_labels import STATE_TRANSFER, rank_of_label
 from dscheck.traces.logs.syntax.files.sources import can_read_again, lines_at, open_source, original_of
 from dscheck.verification.deciding.cases import Case
 
 _NO_REORGANIZATION = lazy_pattern(rf"(?i){STATE_TRANSFER}|restor|re-?start|reboot")
+_PAIR = lazy_pattern(r"""\b([A-Za-z][\w.]*)["']?[=:] ?["']?(\d{1,18})(?![\w.:-]*\w)""")
 _TRANSFER = lazy_pattern(f"(?i){STATE_TRANSFER}")
 
 
@@ -48,6 +52,30 @@ def later_snapshots(rejection: TraceFinding, case: Case) -> Iterator[Alternative
             problem = f"The recovery at {place} has no index, but may load a later snapshot."
             doubt = Doubt(Cause.INCOMPLETE, problem, "Capture its `{index}`, or omit its word if it loads none.", place)
             yield Alternative(doubt)
+
+
+def unread_snapshots(_: TraceFinding, case: Case) -> Iterator[Alternative[Trace]]:
+    """Give the recoveries the number after a key such as `snapshot_index`. For `@apply`, recognition proposes that."""
+    events = packed(case.trace.events)
+    actions = events.distinct("action")
+    if RECOVER not in actions or APPLY.action in actions or case.review_declared is not None:
+        return
+    positions = np.flatnonzero(events.map_rows(lambda row: row.action == RECOVER, bool)).tolist()
+    recoveries = dict(zip(positions, (events.restored() or events).events_at(positions), strict=True))
+    recoveries = {at: event for at, event in recoveries.items() if event.other.get(INDEX) is None}
+    texts = _texts_at([event.place for event in recoveries.values()], case)
+    others = events.column("other")
+    evidence = None
+    for at, event in recoveries.items():
+        text = f"{texts[event.place]} {dict(event.other)}"
+        if pair := next((one for one in _PAIR.finditer(text) if rank_of_label(one[1], text) > 1), None):
+            others[at] = {**others[at], INDEX: int(pair[2])}
+            problem = f"`{pair[1]}` at {event.place} is not read, but may say where a replica must go on."
+            remedy = "If it is the last index of a snapshot, log it as `index`, or map it to that."
+            evidence = evidence or Doubt(Cause.AMBIGUOUS, problem, remedy, event.place)
+    if evidence:
+        changed = replace(case.trace, events=events.changed(other=others))
+        yield Alternative(evidence, changed, name=DoubtName.SNAPSHOT_INDEX)
 
 
 def _texts_at(places: Collection[Place], case: Case) -> dict[Place, str]:

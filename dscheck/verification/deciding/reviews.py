@@ -43,7 +43,7 @@ from dscheck.verification.deciding import cases, run_cases
 from dscheck.verification.deciding.cases import Case, Check
 from dscheck.verification.deciding.delimited_runs import among_parallel_tests
 from dscheck.verification.deciding.false_order import reordering_pipes, unless_order_is_false
-from dscheck.verification.deciding.recovery_lines import later_snapshots, with_doubt_of_withdrawal
+from dscheck.verification.deciding.recovery_lines import later_snapshots, unread_snapshots, with_doubt_of_withdrawal
 from dscheck.verification.deciding.run_cases import RunCase
 from dscheck.verification.deciding.unexamined_options import (
     unless_end_is_unexamined,
@@ -91,6 +91,7 @@ def _settling(
 _COARSE_TIMES = _settling(GuessTopic.TIME, FindingKind.WHOLE_SECONDS, cases.coarse_times)
 _COARSER_UNITS = _settling(GuessTopic.UNIT, FindingKind.UNIT_OF_TIME, cases.coarser_units)
 _PATTERNS = _settling(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, cases.skipped_by_pattern)
+_SNAPSHOTS = _settling(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, unread_snapshots)
 _PIPES = _settling(
     GuessTopic.ORDER, FindingKind.NOT_ORDERED, lambda found, case: reordering_pipes(found, case.trace, case.file)
 )
@@ -147,7 +148,9 @@ OF_A_FINDING: Sequence[Review[Case]] = (
         lambda found, case: with_rests_compared(found, case.trace, case.repeat),
     ),
     # A regular expression may skip a term or a clock, which no key then shows.
-    Review("skipped by a pattern", (single_leader.CHECK, causality.CHECK), ACCEPTED, _PATTERNS),
+    Review("skipped by a pattern", (single_leader.CHECK, causality.CHECK), VERDICTS, _PATTERNS),
+    # Beside an `entry` without an action, a recovery may have the index of its snapshot under another key.
+    Review("unread snapshots", REPLICAS, ACCEPTED, _SNAPSHOTS),
     # The times may be those at which Go has replayed a cached test.
     Review("cached test", EVERY_CHECK, APPLIED, cases.unless_test_is_cached),
 )

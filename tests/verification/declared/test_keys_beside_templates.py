@@ -42,6 +42,9 @@ WHOLE_ENTRY = """--field 'entry=entry + " " + key + " " + value'"""
 BUILDS = "; ".join(f"{node} applies {entry} git_hash=c0ffee{node}" for entry in "xy" for node in "ab")
 NO_JOB = "b locks job=x; b unlocks job=x; a locks job=x; b locks; b unlocks; a unlocks job=x"
 NO_DATABASE = "a locks x db=1; a unlocks x; b locks x db=1; b unlocks x"
+OWN_FILES = "a locks K=/a.log; b locks K=/b.log; a unlocks K=/a.log; b unlocks K=/b.log"
+LEADERSHIPS = "a wins zx=p; b wins zx=q; a resigns zx={}; b resigns zx={}; b wins zx=p; b resigns zx={}"
+STALE = "db accepts 7 K=p; db accepts 2 K=q; db accepts 8 K=p"
 NO_PART = "a locks db=1 job=x; b locks db=1 job=x; a unlocks job=x; b unlocks db=1 job=x"
 SNAPSHOT = "a applies 1 x; a applies 2 y; a applies 3 z; b loads a snapshot {}; b applies 3 z"
 SLOTS = "a decides x slot=1; b decides x slot=1; a decides y slot=2; b decides {} slot=2"
@@ -78,6 +81,10 @@ CASES = {
     "an acquire of another lock": (LOCK, NO_JOB, "--field lock=job --assume unnamed-lock", "000"),
     "a release without a part of its name": (LOCK, NO_PART, """--field 'lock=db + "/" + job'""", "133"),
     "a release without the database": (NAMES, NO_DATABASE, """--field 'lock=db + "/" + lock'""", "033"),
+    "the files of the logs": (LOCK, OWN_FILES.replace("K", "source"), "", "111"),
+    "the files that are locked": (LOCK, OWN_FILES.replace("K", "file"), "", "333"),
+    "the statuses of requests": (LOCK, OVERLAP.format("status=200", "status=204", "status=200"), "", "111"),
+    "the status of a conflict": (LOCK, OVERLAP.format("status=200", "status=409", "status=200"), "", "333"),
     "shared holds": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "", "333"),
     "stated modes": (LOCK, OVERLAP.format(*["flock=LOCK_SH"] * 2, "flock=LOCK_EX"), "--field mode=flock", "000"),
     "a semaphore": (LOCK, OVERLAP.format(*["permits=2"] * 3), "", "333"),
@@ -87,6 +94,8 @@ CASES = {
     "two rounds": (ROLES, ROUNDS.format(2), "", "333"),
     "two rounds that are terms": (ROLES, ROUNDS.format(2), "--field term=round", "000"),
     "two pods": (ROLES, "a wins podName=p1; b wins podName=p2; c wins podName=p1; a resigns; b resigns", "", "111"),
+    "an id of each line": (ROLES, LEADERSHIPS.format(*"rst"), "", "111"),
+    "an id of each leadership": (ROLES, LEADERSHIPS.format(*"pqp"), "", "333"),
     "one round": (ROLES, ROUNDS.format(1), "", "111"),
     "different values": (APPLIED, VALUES.format("z"), "", "333"),
     "equal values": (APPLIED, VALUES.format("y"), "", "000"),
@@ -104,6 +113,8 @@ CASES = {
     "a gap after a stated snapshot": (RESTORED, SNAPSHOT.format("last_index=1"), "--field index=last_index", "111"),
     "two slots": (DECIDED, SLOTS.format("y"), "", "333"),
     "two values of a slot": (DECIDED, SLOTS.format("z"), "", "111"),
+    "a version of a resource": (WRITES, STALE.replace("K", "resourceVersion"), "", "111"),
+    "a name of a resource": (WRITES, STALE.replace("K", "resourceName"), "", "333"),
     "a refused write": (WRITES, REFUSED.format("false"), "", "333"),
     "an accepted write": (WRITES, REFUSED.format("true"), "", "111"),
 }
@@ -209,3 +220,16 @@ def test_a_term_may_be_in_the_group_of_raft(term, code):
     steps = [("a", "became_leader", 1), ("a", "stepped_down", 1), ("b", "became_leader", term)]
     records = [{"node": node, "event": event, "raft": {"term": number}} for node, event, number in steps]
     assert dscheck.verify(records).exit_code() == code
+
+
+@pytest.mark.second_tier
+def test_a_key_that_numbers_the_lines_changes_no_witness():
+    lines = ["a locks", "a unlocks", "b locks", "b unlocks", "a locks", "b locks", "a unlocks", "b unlocks"]
+    records = [
+        {"time": f"2026-01-05T10:00:0{at}Z", "node": line[0], "message": line[2:], "offset": 100 * at}
+        for at, line in enumerate(lines)
+    ]
+    Path("app.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records), "utf-8")
+    as_rules({text.removeprefix("{node} "): meant for text, meant in LOCK.items()})
+    finding = dscheck.verify("app.jsonl", rules="rules.dsc").traces[0].answered[0]
+    assert (finding.outcome, min(witness.place.line for witness in finding.core)) == ("rejected", 5)

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import dscheck
 from dscheck.cli.commands import run
 from tests.support.fixtures.tiered_cases import default, tiered
 
@@ -93,6 +94,8 @@ def test_own_roles_may_have_their_term_in_the_group_of_raft(term, code, tmp_path
 
 ROLES = (r"(?<ts>\d+) (?<node>\w+) (?<role>\w+) .*", "1 a leader in term 1; 2 a follower in term 1; 3 b leader {}")
 MESSAGES = (r"(?<node>\w+) (?<kind>\w+) (?<msg>\w+) .*", "a send m1 clock=4; b recv m1 {}")
+OVERLAP = (ROLES[0], "1 a leader in term 1; 2 b leader {}; 3 a follower now")
+VECTORS = (MESSAGES[0], "a send m1 vc=[1,0]; b recv m1 {}")
 
 
 @pytest.mark.parametrize(
@@ -104,6 +107,14 @@ MESSAGES = (r"(?<node>\w+) (?<kind>\w+) (?<msg>\w+) .*", "a send m1 clock=4; b r
             (ROLES, "in term 2", "", 0),
             (ROLES, "from term 1 to term 2", "", 0),
             (ROLES, "after 1 vote", "", 0),
+            (ROLES, "in epoch 0x1", "", 3),
+            (ROLES, "in Term(1)", "", 3),
+            (ROLES, "term=2 last log term=1", "", 0),
+            default(OVERLAP, "in term 2", "", 3),
+            default(OVERLAP, "in term 1", "", 1),
+            default(VECTORS, "vc=[0,1]", "", 3),
+            (VECTORS, "vc=[1,1]", "", 0),
+            default(MESSAGES, "clock=3 sender clock=5", "", 3),
             (ROLES, "in term 1", "--field term=null", 0),
             default(MESSAGES, "clock=3", "", 3),
             (MESSAGES, "clock=5", "", 0),
@@ -117,3 +128,17 @@ def test_a_pattern_may_skip_a_term_or_a_clock(layout, last, options, code, tmp_p
     pattern, lines = layout
     (file := tmp_path / "app.log").write_text(lines.format(last).replace("; ", "\n") + "\n", "utf-8")
     assert run(["verify", str(file), "--pattern", pattern, *options.split()]) == code
+
+
+@pytest.mark.parametrize(("term", "code"), [(1, 3), pytest.param(2, 0, marks=pytest.mark.second_tier)])
+def test_a_pattern_may_skip_the_term_in_an_export(term, code, tmp_path):
+    lines = ROLES[1].format(f"in term {term}").split("; ")
+    records = ({"labels": {"app": "db"}, "line": line, "timestamp": "2026-01-05T10:00:00Z"} for line in lines)
+    (file := tmp_path / "app.json").write_text("".join(json.dumps(record) + "\n" for record in records), "utf-8")
+    assert run(["verify", str(file), "--from", "export", "--pattern", ROLES[0]]) == code
+
+
+@pytest.mark.parametrize(("index", "code"), [(1, 3), pytest.param(2, 0, marks=pytest.mark.second_tier)])
+def test_a_snapshot_counts_beside_entries_without_an_action(index, code):
+    records = [record_of(line, "") for line in SNAPSHOT.format(index).replace(" action=@apply", "").split("; ")]
+    assert dscheck.verify(records, checks="replicated-log").exit_code() == code

@@ -172,6 +172,15 @@ VERDICTS = {
         "unknown: other reading",
         "accepted",
     ),
+    "unread snapshots": (
+        Input(
+            "node=a index=1 entry=x ; node=a index=2 entry=y ; node=a index=3 entry=z ; "
+            "node=b action=recover snapshot_index=1 ; node=b index=3 entry=z",
+            options={"checks": "replicated-log"},
+        ),
+        "unknown: other reading",
+        "accepted",
+    ),
     "cached test": (
         Input(
             go_json(

@@ -81,11 +81,16 @@ def _unclear_outcome(topic: Topic, binding: Binding, _: TraceFinding) -> Alterna
     for column in binding.recognition.survey.candidates("success"):
         is_other_field = column is topic.events.column or column in topic.sources["mode"]
         values = set() if is_other_field or column.key in ("error", "err") else column.names_at(topic.beginnings)
-        unclear = sorted(value for value in values if plain_name(value) not in SUCCESSES)
+        unclear = sorted(value for value in values if not _is_success(value))
         if unclear and len(values) > 1:
             suggestion = Suggestion(f"`{unclear[0]}` is a failed attempt", words={unclear[0]: Meaning.IGNORE})
             problem = f"An acquire with the `{column.source}` {listed(map(shortened, unclear), 3)} may have failed."
             yield unchecked(problem, suggestion, "If all have succeeded, pass --field success=null.")
+
+
+def _is_success(status: str) -> bool:
+    """Return whether a status is a word such as `ok`, or a code of HTTP for a completed request, unlike 202."""
+    return plain_name(status) in SUCCESSES or status in ("200", "201", "204")
 
 
 # --- Events that were not read ---

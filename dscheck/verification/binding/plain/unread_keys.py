@@ -39,13 +39,14 @@ from dscheck.traces.logs.plain.unread_values import (
     is_shared,
 )
 from dscheck.traces.logs.syntax.times.timestamps import DATE_EXAMPLE
-from dscheck.traces.logs.syntax.writer_labels import label_of
+from dscheck.traces.logs.syntax.writer_labels import Label, label_of
 from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of, unchecked
 from dscheck.verification.binding.plain.binding import Binding
 from dscheck.verification.binding.plain.suggestions import Suggestion
 
 _MAX_KEYS = 4  # Each takes another verification.
 _CONTEXTS = word_set("span request req")  # Such an object is new for each hold, but its members need not be.
+_OF_LOG_FILES = word_set("source logstream logstreamname stream")
 _ROUNDS = word_set("round electionround election phase")
 _NAMES_OF_A_LEADER = word_set("leader elected chosen new id winner")
 _LIKE_A_CLOCK = re.compile("time|clock|clk|tick|stamp|logic|lamport|ts$|^[lv]t$", re.IGNORECASE)
@@ -83,7 +84,7 @@ def _unread(recognition: Recognition, topic: Topic, rows: list[int]) -> Iterator
     }
     read.update(column.source for column in recognition.nodes.columns)
     for column in columns_with_members(recognition.survey):
-        if column.source in read or _is_part_of_a_measure(column, recognition):
+        if column.source in read or _is_part_of_a_measure(column, recognition) or _is_of_writer(column, recognition):
             continue
         if not (may_be_name(column) and column.is_scalar_at(rows) and column.covers(rows)):
             continue
@@ -114,6 +115,14 @@ def varying_keys(recognition: Recognition, cited: Collection[Place]) -> list[str
             keys.append(key)
     witnesses = [row for row in rows if survey.records[row].place in cited]
     return [key.source for key in sorted(keys, key=lambda key: len(key.names_at(witnesses)) < 2)]
+
+
+def _is_of_writer(column: Column, recognition: Recognition) -> bool:
+    """Return whether a key only says who has logged a record: it repeats the node, or names the file of its log."""
+    if plain_name(column.key) in _OF_LOG_FILES or label_of(column.source.replace('"', "")) in (Label.NODE, Label.FILE):
+        nodes = Column("", recognition.nodes.names)
+        return column.follows(nodes)
+    return False
 
 
 def _is_part_of_a_measure(column: Column, recognition: Recognition) -> bool:
@@ -280,6 +289,8 @@ def unnamed_group(topic: Topic, binding: Binding, finding: TraceFinding) -> Alte
             continue
         if plain_name(key.key) in _ROUNDS and not topic.sources["term"]:
             yield _acquitting(Suggestion(f"`{key.source}` is the term", fields={"term": key.source}), as_read)
+        elif not _suggests_group(key) and _is_new_in_each_role(key, topic):
+            continue
         elif _suggests_group(key) or not (describes_nodes or _is_number(key, rows) or _names_an_actor(key)):
             groups.append(key)
     for some in _alone_and_together(groups):
@@ -287,6 +298,12 @@ def unnamed_group(topic: Topic, binding: Binding, finding: TraceFinding) -> Alte
         is_likely = any(map(_suggests_group, some)) or _is_shared(some, rows, recognition)
         if is_likely or not topic.has_native_events:  # The many keys of a service's logger are rarely groups.
             yield _acquitting(other, as_read, is_likely=is_likely)
+
+
+def _is_new_in_each_role(column: Column, topic: Topic) -> bool:
+    """Return whether no line of a follower has the value of any leader, as with the id of a request."""
+    of_followers = column.names_at(row for row in topic.rows if row not in topic.beginnings)
+    return bool(of_followers) and of_followers.isdisjoint(column.names_at(topic.beginnings))
 
 
 def _suggests_group(column: Column) -> bool:

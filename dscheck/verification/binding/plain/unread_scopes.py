@@ -17,6 +17,7 @@ from dscheck.traces.logs.meaning.snapshot_labels import rank_of_label
 from dscheck.traces.logs.meaning.vocabulary import Meaning, Name, plain_name, rank_of_key, word_set, words_in
 from dscheck.traces.logs.plain.survey import Events
 from dscheck.traces.logs.plain.topic import Topic
+from dscheck.traces.logs.plain.unread_values import MEASURES
 from dscheck.verification.binding.plain.alternatives import Alternatives, checked, remedy_of, unchecked
 from dscheck.verification.binding.plain.binding import Binding
 from dscheck.verification.binding.plain.suggestions import Suggestion
@@ -51,7 +52,9 @@ def unread_scope(topic: Topic, binding: Binding, _: TraceFinding) -> Alternative
 
 def may_divide_events(key: str, field: str) -> bool:
     """Return whether the name of a key suggests it as the `index`, the `group` or the `lock`."""
-    return rank_of_key(key, field) is not None or not _LIKELY_WORDS[field].isdisjoint(words_in(key))
+    words = words_in(key)
+    is_measure = field != "index" and not MEASURES.isdisjoint(words[-1:])  # `resourceVersion`
+    return rank_of_key(key, field) is not None or not (is_measure or _LIKELY_WORDS[field].isdisjoint(words))
 
 
 def entry_without_action(topic: Topic, binding: Binding, _: TraceFinding) -> Alternatives:
