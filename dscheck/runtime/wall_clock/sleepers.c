@@ -90,7 +90,7 @@ static void wake(int number)
     struct sleeper *sleeper = own.sleeper;
     if (!sleeper || sleeper->state != SIGNALLED) return;
     own.is_due = true;
-    own.was_paused = sleeper->was_paused;
+    if (sleeper->was_paused) own.was_paused = true; /* A second signal may follow once the thread runs again. */
     if (own.reaction == READS_DEADLINE_AGAIN) {
         own.until = (struct timespec){0, 0};
         sleeper->state = EXPIRED;
@@ -220,7 +220,7 @@ static bool publish(int64_t deadline, enum on_signal reaction)
     sleeper->deadline = deadline == NEVER ? NEVER : deadline + own.lateness;
     sleeper->skipped_at_start = skipped_time();
     own.lateness = 0;
-    own.is_due = false;
+    own.is_due = own.was_paused = false;
     own.reaction = reaction;
     own.sleeper = sleeper;
     sleeper->state = WAITING;
