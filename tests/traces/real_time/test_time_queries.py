@@ -75,6 +75,13 @@ def leased(draw: st.DrawFn) -> tuple[Trace, ClockModel]:
     return replace(trace, events=tuple(events)), replace(model, lease=draw(st.integers(1, 8)))
 
 
+def assumes_that_clocks_agree(trace: Trace, model: ClockModel) -> bool:
+    """Whether delays have a bound, and some clock that measures them has none."""
+    bounds_delays = (model.delay_min or model.delay_max) and any(event.kind == "recv" for event in trace.events)
+    is_unbounded = any(event.time is not None and event.time_error is None for event in trace.events)
+    return bool(bounds_delays) and is_unbounded and model.skew is None and model.drift_ppm is None
+
+
 @pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(leased())
@@ -83,6 +90,10 @@ def test_lease_overlap_agrees_with_z3(given_: tuple[Trace, ClockModel]) -> None:
     found = clock_bounds.check(with_clock_model(trace, model))
     if found.outcome is TraceOutcome.NOT_ASKED:
         return
+    if found.outcome is not REJECTED and assumes_that_clocks_agree(trace, model):
+        model, assumed = replace(model, skew=0), found
+        found = clock_bounds.check(with_clock_model(trace, model))
+        assert assumed.outcome is (ACCEPTED if found.outcome is ACCEPTED else UNKNOWN)
     solver, times = in_z3(trace, model)
     sections: list[tuple[str, int, int | None]] = []  # node, acquire, what ends it apart from time
     for at, event in enumerate(trace.events):

@@ -320,6 +320,7 @@ def test_lines_are_independent_of_chunking_and_compression(text: str, cut: int) 
     plain = text.replace("\r\n", "\n") if "\n" in text else text.replace("\r", "\n")
     expected = [line.removeprefix("\ufeff") for line in plain.removesuffix("\n").split("\n")] if text else []
     assume(text != "\ufeff")  # In UTF-8, that is an empty file.
+    assume(not text.startswith("\ufeff\ufeff"))  # In UTF-8, one marks the file and the other its first line.
     in_parts = gzip.compress(text.encode()[:3]) + gzip.compress(text.encode()[3:])
     for whole in (text.encode(), in_parts, *([text.encode("utf-16")] if text else [])):
         blocks = [whole[start : start + cut] for start in range(0, len(whole), cut)]
