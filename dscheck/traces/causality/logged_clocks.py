@@ -118,7 +118,10 @@ def _of_one_kind(trace: Trace, kind: ClockKind, messages: Messages) -> Verified:
 
 def _of_scalar_pasts(table: ClockTable, messages: Messages, so_far: Verified) -> Verified:
     """Apply rule 4 to a scalar clock. Vectors prove its past, and so do ids in an exact log."""
-    if so_far.fault or so_far.doubts or not (table.is_exact or messages.have_ids):
+    # In an exact log, every message carries the clock. So this rule decides about a receive that shows none.
+    decided = DoubtName.UNCOMPARED_RECEIVES.text if table.is_exact else None
+    is_in_doubt = any(doubt.name != decided for doubt in so_far.doubts)
+    if so_far.fault or is_in_doubt or not (table.is_exact or messages.have_ids):
         return Verified()
     is_strict = ClockCondition(table, messages).must_exceed_send and not (table.kind is HYBRID and so_far.assumptions)
     fault = scalar_behind_its_past(table, is_strict=is_strict)

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from itertools import pairwise
+from itertools import combinations, pairwise
 from typing import Any
 
 import networkx as nx
@@ -83,6 +83,12 @@ def causes(events: Sequence[Event]) -> nx.DiGraph:
             if receipt.kind == "recv" and send.kind == "send" and receipt.msg is not None and send.msg == receipt.msg:
                 graph.add_edge(j, i)
     return graph
+
+
+def may_broadcast(events: Sequence[Event], clock: str) -> bool:
+    """Return whether two sends of a node have one clock, as the copies of a broadcast may."""
+    sends = [(event.node, getattr(event, clock)) for event in events if event.kind == "send"]
+    return any(one == two and one[1] is not None for one, two in combinations(sends, 2))
 
 
 def without(events: Sequence[Event], *fields: str) -> list[Event]:

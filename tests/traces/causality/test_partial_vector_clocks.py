@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import networkx as nx
 import pytest
-from hypothesis import given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
@@ -12,7 +12,7 @@ from dscheck.traces.checks import causality, delivery, mutual_exclusion
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import PackedEvents
 from dscheck.traces.finding import TraceOutcome
-from tests.support.generators.executions import causes, executions, trace_of
+from tests.support.generators.executions import causes, executions, may_broadcast, trace_of
 
 
 def recorded_edges(events: list[Event]) -> nx.DiGraph:
@@ -61,6 +61,16 @@ def test_lock_handed_over_by_message_is_exclusive_despite_an_unrelated_clock() -
     assert finding.outcome is TraceOutcome.ACCEPTED, finding.reason
 
 
+@pytest.mark.parametrize(("clock", "outcome"), [(3, TraceOutcome.REJECTED), (4, TraceOutcome.ACCEPTED)])
+def test_a_receive_without_a_clock_still_merges(clock: int, outcome: TraceOutcome) -> None:
+    events = [
+        Event("a", 1, kind="send", msg="m", lamport=3),
+        Event("b", 1, kind="recv", msg="m"),
+        Event("b", 2, lamport=clock),
+    ]
+    assert causality.check(trace_of(events)).outcome is outcome
+
+
 def test_clocks_and_messages_that_contradict_each_other_leave_no_order() -> None:
     events = [
         Event("a", 1, kind="recv", msg="m"),
@@ -105,6 +115,7 @@ def test_lamport_clocks_must_grow_across_unclocked_events(events: list[Event], d
     ]
     at = data.draw(st.integers(0, len(some) - 1))
     some[at] = replace(some[at], lamport=data.draw(st.integers(0, 12)))
+    assume(not may_broadcast(some, "lamport"))
     some = data.draw(st.permutations(some))
     stamped = [(at, event.lamport) for at, event in enumerate(some) if event.lamport is not None]
     closure = nx.transitive_closure_dag(causes(some))

@@ -33,7 +33,7 @@ CASES = {
         "own message before its send": ({}, "a recv m; a send m", "rejected"),
         "effect has the earlier timestamp": ({}, "a send m ts=60; b recv m ts=20", "unknown"),
         "counter falls across a send without one": ({}, "a lc=5; a send m; b recv m lc=2", "rejected"),
-        "counter falls across a delivery without one": ({}, "a send m lc=5; b recv m; b lc=2", "unknown"),
+        "counter falls across a delivery without one": ({}, "a send m lc=5; b recv m; b lc=2", "rejected"),
         "two sends to one peer tick once": ({}, "a send m lc=1 peer=b; a send n lc=1 peer=b", "rejected"),
         "send after a broadcast does not tick": ({}, "a send m lc=1 peer=*; a send n lc=1 peer=b; b lc=1", "rejected"),
         "two sends to one receiver tick once": ({}, "a send m lc=1; a send n lc=1; b recv m; b recv n", "rejected"),
