@@ -102,7 +102,8 @@ def test_trace_with_fewer_fields_is_still_accepted(seed: int, case: tuple[str, s
         kept = {name: value for name, value in event.variables.items() if random.random() < 0.5}
         arguments = {name: value for name, value in event.arguments.items() if random.random() < 0.5}
         less = replace(event, variables=kept, arguments=arguments, peer=event.peer if random.random() < 0.5 else None)
-        if random.random() < 0.3 and not event.other.get("torn"):
+        # Without its name, the `discard` of a message would claim a step of the process, which is down.
+        if random.random() < 0.3 and not event.other.get("torn") and event.action != "discard":
             less = replace(less, action=None)
         if event.kind != "send" or random.random() < 0.7:
             events.append(less)

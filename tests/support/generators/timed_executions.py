@@ -48,6 +48,13 @@ def timed(draw: st.DrawFn) -> tuple[Trace, ClockModel]:
     return trace_of(shown, draw(st.sampled_from(("per-node", "total")))), model
 
 
+def assumes_that_clocks_agree(trace: Trace, model: ClockModel) -> bool:
+    """Whether delays have a bound, and some clock that measures them has none."""
+    bounds_delays = (model.delay_min or model.delay_max) and any(event.kind == "recv" for event in trace.events)
+    is_unbounded = any(event.time is not None and event.time_error is None for event in trace.events)
+    return bool(bounds_delays) and is_unbounded and model.skew is None and model.drift_ppm is None
+
+
 def in_z3(trace: Trace, model: ClockModel) -> tuple[z3.Solver, list[z3.ArithRef]]:
     """Encode the same bounds independently, between all events of a node, over the rational numbers."""
     solver = z3.Solver()

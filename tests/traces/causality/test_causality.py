@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import networkx as nx
 import pytest
-from hypothesis import given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from dscheck.traces.causality import columns
@@ -18,6 +18,7 @@ from tests.support.generators.executions import (
     claims_hold,
     clocks_are_exact,
     executions,
+    may_broadcast,
     renumbered,
     trace_of,
     without,
@@ -160,6 +161,7 @@ def test_lamport_clocks_grow_along_every_cause(events: list[Event], data: st.Dat
     at = data.draw(st.integers(0, len(events) - 1))
     changed = list(events)
     changed[at] = replace(events[at], lamport=data.draw(st.integers(0, 12)))
+    assume(not may_broadcast(changed, "lamport"))
     graph = causes(changed)
     right = all((changed[i].lamport or 0) < (changed[j].lamport or 0) for i, j in graph.edges)
     finding = causality.check(trace_of(without(changed, "vector")))

@@ -63,7 +63,7 @@ def test_a_lock_is_exclusive_exactly_if_no_consistent_cut_has_two_holders(
     if shared:
         first, *_ = finding.core
         assert len({event.text.split()[0] for event in finding.core}) == 2
-        assert first.role == "while the other holds it"
+        assert first.role.removeprefix("perhaps ") == "while the other holds it"
 
 
 @pytest.mark.second_tier

@@ -16,7 +16,7 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.real_time.bounds_on_time import ClockModel, RealTime, time_system
 from dscheck.traces.real_time.difference_constraints import Bounds, Distances, NegativeCycle, Times, solve
 from tests.support.generators.executions import trace_of, without
-from tests.support.generators.timed_executions import in_z3, stamped, timed, with_clock_model
+from tests.support.generators.timed_executions import assumes_that_clocks_agree, in_z3, stamped, timed, with_clock_model
 
 ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.NOT_ASKED
 
@@ -83,7 +83,10 @@ def test_the_verdict_is_that_of_z3(given_: tuple[Trace, ClockModel]) -> None:
     solver, times = in_z3(trace, model)
     assert isinstance(solved, Times) == (solver.check() == z3.sat)
     finding = clock_bounds.check(with_clock_model(trace, model))
-    if finding.outcome is not NOT_ASKED:
+    if assumes_that_clocks_agree(trace, model) and isinstance(solved, Times):
+        fits = in_z3(trace, replace(model, skew=0))[0].check() == z3.sat
+        assert finding.outcome is (ACCEPTED if fits else TraceOutcome.UNKNOWN)
+    elif finding.outcome is not NOT_ASKED:
         assert (finding.outcome is ACCEPTED) == isinstance(solved, Times)
     if isinstance(solved, NegativeCycle):
         assert sum(system.bounds.most[at] for at in solved.bounds) < 0

@@ -17,7 +17,7 @@ from dscheck.traces.exclusion.sections import Section, leases_by_lock
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.real_time.bounds_on_time import ClockModel
 from tests.support.generators.executions import trace_of
-from tests.support.generators.timed_executions import in_z3, stamped, timed, with_clock_model
+from tests.support.generators.timed_executions import assumes_that_clocks_agree, in_z3, stamped, timed, with_clock_model
 
 
 def check_trace(trace: Trace, **model: Any) -> TraceFinding:
@@ -73,13 +73,6 @@ def leased(draw: st.DrawFn) -> tuple[Trace, ClockModel]:
                 event = replace(event, lock="L", holds=False)  # noqa: PLW2901
         events.append(event)
     return replace(trace, events=tuple(events)), replace(model, lease=draw(st.integers(1, 8)))
-
-
-def assumes_that_clocks_agree(trace: Trace, model: ClockModel) -> bool:
-    """Whether delays have a bound, and some clock that measures them has none."""
-    bounds_delays = (model.delay_min or model.delay_max) and any(event.kind == "recv" for event in trace.events)
-    is_unbounded = any(event.time is not None and event.time_error is None for event in trace.events)
-    return bool(bounds_delays) and is_unbounded and model.skew is None and model.drift_ppm is None
 
 
 @pytest.mark.slow
