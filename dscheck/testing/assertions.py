@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from inspect import signature
 from os import PathLike, fspath
 from pathlib import Path
 from typing import Any, NoReturn
@@ -11,6 +10,7 @@ from dscheck.api.keyword_advice import traces_as_text_with_keywords, with_keywor
 from dscheck.api.traces import verify
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import setting_texts
+from dscheck.base.signatures import signature_of
 from dscheck.base.source import SourceFile, contents_with_references
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
@@ -172,7 +172,7 @@ def assert_conforms(
         trace = list(trace)
     named = {"complete": complete, "finished": finished, "durations": durations, "slack": slack, "skew": skew}
     options: dict[str, Any] = {name: value for name, value in named.items() if value is not None}
-    further = constants.keys() & signature(verify).parameters
+    further = constants.keys() & signature_of(verify).parameters
     own = {"timeout": timeout, "check": check, "sends_only": sends_only, "hidden": hidden, "ignored": ignored}
     own = {name: value for name, value in own.items() if value and name not in (settings or {})}
     if options or further or own:

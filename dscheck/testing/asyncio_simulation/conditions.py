@@ -5,11 +5,12 @@ from collections import deque
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Mapping, ValuesView
 from contextlib import suppress
 from functools import lru_cache, partial
-from inspect import isawaitable, isfunction, ismethod, ismodule, signature
+from inspect import isawaitable, isfunction, ismethod, ismodule
 from traceback import extract_tb, walk_tb
 from types import CodeType, FunctionType
 from typing import Any
 
+from dscheck.base.signatures import signature_of
 from dscheck.testing.asyncio_simulation.isolation import is_user_code
 from dscheck.testing.code_inspection import attributes_read, globals_read, has_assert_statement, returns_only_none
 
@@ -94,7 +95,7 @@ def _arguments_of(condition: Any, function: FunctionType) -> dict[str, object]:
     call = partial(condition)  # It unwraps another `partial`.
     owner = () if isfunction(call.func) else (getattr(call.func, "__self__", call.func),)
     try:
-        bound = signature(function).bind(*owner, *call.args, **call.keywords)
+        bound = signature_of(function).bind(*owner, *call.args, **call.keywords)
     except TypeError:  # A decorator may supply arguments.
         return {}
     bound.apply_defaults()

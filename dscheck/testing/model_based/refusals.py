@@ -9,10 +9,11 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
 from functools import lru_cache
-from inspect import getattr_static, signature
+from inspect import getattr_static
 from types import UnionType
 from typing import Any, Union, get_args, get_origin
 
+from dscheck.base.signatures import signature_of
 from dscheck.model_checking.model.layout import State
 from dscheck.test_generation.forbidden_calls import MAX_CALLS, forbidden_calls, guarded_rules, varying_parameters
 from dscheck.test_generation.labelled import Label, SpecRuns
@@ -128,7 +129,7 @@ class Refusals:
     def _require_defaults(self, action: str) -> None:
         name = self._roles.driven[action]
         try:
-            method = signature(getattr(self._adapter, name))
+            method = signature_of(getattr(self._adapter, name))
         except ValueError:  # Some built-in functions have no signature.
             return
         for _, rule in guarded_rules(self._runs.system, action):

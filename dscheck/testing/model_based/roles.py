@@ -7,10 +7,11 @@ disable needs no method.
 
 from collections.abc import Collection
 from functools import partial
-from inspect import isasyncgenfunction, isgeneratorfunction, signature
+from inspect import isasyncgenfunction, isgeneratorfunction
 from typing import Any
 
 from dscheck.base.record import record
+from dscheck.base.signatures import signature_of
 from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.system import SPONTANEOUS_KINDS, WAITING_KINDS, System
 
@@ -106,7 +107,7 @@ def _method_for(adapter: Any, rule: str) -> str:
     if name not in _OWN_METHODS:
         return name
     method = getattr(adapter, name, None)
-    parameters = signature(method).parameters.values() if callable(method) else ()
+    parameters = signature_of(method).parameters.values() if callable(method) else ()
     serves_both = any(each.default is not each.empty or each.kind is each.VAR_POSITIONAL for each in parameters)
     return name if serves_both and not hasattr(adapter, f"{name}_") else f"{name}_"
 

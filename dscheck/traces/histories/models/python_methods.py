@@ -5,6 +5,7 @@ from types import FunctionType
 from typing import Any
 
 from dscheck.base.record import record
+from dscheck.base.signatures import signature_of
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import Map, text_of
 from dscheck.traces.histories.models.object_type import Call, Unknown, require_success, result_of
@@ -30,7 +31,7 @@ def methods_of(model: type) -> dict[str, Method]:
     for name in dir(model):
         function = inspect.getattr_static(model, name)
         if isinstance(function, FunctionType) and not name.startswith("_"):
-            signature = inspect.signature(function)
+            signature = signature_of(function)
             without_self = signature.replace(parameters=list(signature.parameters.values())[1:])
             methods[name] = Method(name, without_self, signature.return_annotation in (None, "None"))
     return methods
