@@ -122,8 +122,23 @@ def test_trace_with_a_header_keeps_its_rules():
     again = held(("a", True), ("a", True), ("a", False), ("b", True))
     assert dscheck.verify([header, *again]).outcome == "rejected"
     assert dscheck.verify([header | {"loose": True}, *again]).outcome == "accepted"
-    for mode in ({"mode": "read"}, {"shared": True}, {"permits": 2}):
-        assert dscheck.verify([header, *held(("a", True), ("b", True), **mode)]).outcome == "rejected"
+
+
+@pytest.mark.parametrize("exact", [False, True])
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ({"mode": "read"}, {"mode": "read"}, "accepted"),
+        ({"mode": "read"}, {"mode": "write"}, "rejected"),
+        ({"permits": 2}, {"permits": 2}, "accepted"),
+        ({"permits": 1}, {"permits": 1}, "rejected"),
+    ],
+)
+def test_modes_and_permits_count_under_a_header(first, second, expected, exact):
+    records = held(("a", True), ("b", True), ("a", False), ("b", False), ("a", True))
+    records[0] |= first
+    records[1] |= second
+    assert dscheck.verify([{"format": "dscheck-trace/1"}, *records], exact=exact).outcome == expected
 
 
 def test_number_of_permits_that_varies_is_no_capacity():

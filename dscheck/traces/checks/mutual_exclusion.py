@@ -105,8 +105,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     evidence = Evidence(examined, locks, tuple(unrecorded_holders(trace, used, words)))
     trace = with_order_of_lines(trace)
     if semaphores.has_permits(trace):
-        trace = semaphores.with_lock_for_each_permit(trace)
-        return semaphores.in_words_of_permits(_of_all_holds(trace, evidence), trace)
+        return semaphores.check_semaphores(trace, lambda permits: _of_all_holds(permits, evidence))
     return _of_all_holds(trace, evidence)
 
 

@@ -2,29 +2,42 @@
 
 Each hold, in the order of the acquires, gets the permit that becomes free first. If even that one is still held, all k
 are, so two holds of one permit overlap exactly if k + 1 holds do. This is the greedy colouring of an interval graph.
+
+The acquires of one lock may state different limits, as during a rollout. More holders than any of them allows is a
+violation. A holder that exceeds only its own limit is a doubt, since it may have come before one that was logged first.
 """
 
-from collections import defaultdict, deque
+from collections import Counter, defaultdict, deque
+from collections.abc import Callable
 from dataclasses import replace
 from heapq import heapify, heappop, heappush
 from math import inf
+from operator import itemgetter
 
 from dscheck.base.lazy_pattern import lazy_pattern
 from dscheck.base.record import mutable
 from dscheck.base.wording import counted, listed
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.events.event import CRASH, Trace
-from dscheck.traces.events.header_fields import header_value, reads_lock_modes
+from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import PERMITS, packed
 from dscheck.traces.exclusion.logged_holds import with_whole_holds
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
+from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.guesses import Alternative, Guess, GuessTopic, settle
 from dscheck.traces.wording.event_descriptions import witness
 from dscheck.traces.wording.time_formatting import format_offsets
 
 _OF_PERMIT = " (permit "  # follows the name of the semaphore in that of a permit
-_PERMIT = lazy_pattern(r" \(permit \d+ of \d+\)")
+_PERMIT = lazy_pattern(r" \(permit \d+\)")
 _MAX_NAMED = 10  # holders in the first sentence of a rejection
+_UNEQUAL_LIMITS = Doubt(
+    Cause.AMBIGUOUS,
+    "The acquires of a lock state different permits, and one of them exceeds its own.",
+    "If one limit holds for all, state it, as in --field permits=3.",
+)
 
 
 @mutable
@@ -42,7 +55,7 @@ def has_permits(trace: Trace) -> bool:
     """Return whether some lock is a semaphore."""
     events = packed(trace.events)
     has_count = events.with_other_fields([PERMITS]) & events.map_rows(lambda row: bool(row.holds), bool)
-    return bool(has_count.any()) and reads_lock_modes(trace)
+    return bool(has_count.any())
 
 
 def with_compared_holds(trace: Trace) -> Trace:
@@ -50,8 +63,31 @@ def with_compared_holds(trace: Trace) -> Trace:
     return with_whole_holds(with_lock_for_each_permit(trace) if has_permits(trace) else trace)
 
 
-def with_lock_for_each_permit(trace: Trace) -> Trace:
-    """Give each acquire and release of a semaphore the name of a permit, such as `jobs (permit 2 of 3)`."""
+def check_semaphores(trace: Trace, check_locks: Callable[[Trace], TraceFinding]) -> TraceFinding:
+    """Apply a check of locks to the permits, and word its finding for the semaphores."""
+
+    def check(permits: Trace) -> TraceFinding:
+        return _in_words_of_permits(check_locks(permits), permits)
+
+    finding = check(with_lock_for_each_permit(trace))
+    if finding.outcome is not TraceOutcome.ACCEPTED or not _with_unequal_limits(_holds_in(trace)):
+        return finding
+    stricter = Alternative(_UNEQUAL_LIMITS, with_lock_for_each_permit(trace, by_own_limit=True), must_decide=True)
+    return settle(finding, [Guess(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, lambda _: [stricter])], check).finding
+
+
+def _with_unequal_limits(holds: list[_Hold]) -> set[str]:
+    """Return the locks whose holds differ in their permits."""
+    last = {hold.lock: hold.permits for hold in holds}
+    return {hold.lock for hold in holds if hold.permits != last[hold.lock]}
+
+
+def with_lock_for_each_permit(trace: Trace, *, by_own_limit: bool = False) -> Trace:
+    """Give each acquire and release of a semaphore the name of a permit, such as `jobs (permit 2)`.
+
+    Args:
+        by_own_limit: an acquire has the permits that it states. By default it has the most that any holder states.
+    """
     events = packed(trace.events)
     names, actions = map(events.column, ("lock", "action"))
     times = events.column("time")
@@ -67,13 +103,27 @@ def with_lock_for_each_permit(trace: Trace) -> Trace:
         expiry = inf if lease is None else instants[hold.acquire] + lease
         return float(expiry) if end is None else min(end, expiry)
 
-    in_use: defaultdict[tuple[str, int], list[tuple[float, int, str]]] = defaultdict(list)  # heaps: end, permit, node
+    in_use: defaultdict[str, list[tuple[float, int, str]]] = defaultdict(list)  # heaps: end, permit, node
+    issued: Counter[str] = Counter()
+    with_largest_limit = set() if by_own_limit else _with_unequal_limits(holds)
+    stated_until: defaultdict[str, dict[int, float]] = defaultdict(dict)  # for each limit, the last end of its holds
     for hold in sorted(holds, key=lambda hold: (instants[hold.acquire], end_of(hold))):
-        heap = in_use[hold.lock, hold.permits]
+        heap = in_use[hold.lock]
         now = instants[hold.acquire]
-        permit = len(heap) + 1 if len(heap) < hold.permits else _next_permit(heap, hold.node, now, margin)
+        limit = hold.permits
+        if hold.lock in with_largest_limit:
+            until = stated_until[hold.lock]
+            until[limit] = max(until.get(limit, -inf), end_of(hold))
+            limit = max([limit, *(stated for stated, end in until.items() if end + margin >= now)])
+        while len(heap) > limit:
+            heappop(heap)
+        if len(heap) < limit:
+            issued[hold.lock] += 1
+            permit = issued[hold.lock]
+        else:
+            permit = _next_permit(heap, hold.node, now, margin)
         heappush(heap, (end_of(hold), permit, hold.node))
-        names[hold.acquire] = f"{hold.lock}{_OF_PERMIT}{permit} of {hold.permits})"
+        names[hold.acquire] = f"{hold.lock}{_OF_PERMIT}{permit})"
         if hold.end is not None and (actions[hold.end] != CRASH or names[hold.end] == hold.lock):
             names[hold.end] = names[hold.acquire]
     return replace(trace, events=events.changed(lock=names))
@@ -99,14 +149,19 @@ def _next_permit(heap: list[tuple[float, int, str]], node: str, now: float, marg
 
 
 def _holds_in(trace: Trace) -> list[_Hold]:
-    """Pair each release with the oldest open acquire of its node."""
+    """Pair each release with the oldest open acquire of its node.
+
+    An acquire that states no permits has the most that another of its lock does.
+    """
     events = packed(trace.events)
     nodes, locks, logged, actions, others = map(events.column, ("node", "lock", "holds", "action", "other"))
+    stated = [permits_in(other.get(PERMITS)) if holds else None for holds, other in zip(logged, others, strict=True)]
+    largest = dict(sorted({pair for pair in zip(locks, stated, strict=True) if pair[1]}, key=itemgetter(1)))
     holds = []
     open_holds: defaultdict[str, defaultdict[str, deque[_Hold]]] = defaultdict(lambda: defaultdict(deque))
     for at in columns_of(trace).index.tolist():
         own = open_holds[nodes[at]]
-        if logged[at] and (permits := permits_in(others[at].get(PERMITS))):
+        if logged[at] and (permits := stated[at] or largest.get(locks[at])):
             holds.append(_Hold(nodes[at], locks[at], permits, at))
             own[locks[at]].append(holds[-1])
         elif actions[at] == CRASH:
@@ -126,7 +181,7 @@ def permits_in(value: object) -> int | None:
     return int(text) or None if text.isascii() and text.isdigit() and len(text) < 10 else None
 
 
-def in_words_of_permits(finding: TraceFinding, trace: Trace) -> TraceFinding:
+def _in_words_of_permits(finding: TraceFinding, trace: Trace) -> TraceFinding:
     """Say of a finding about the locks of the permits what it means for their semaphores."""
     if finding.outcome is TraceOutcome.REJECTED and _OF_PERMIT in finding.reason:
         finding = _with_all_holders(finding, trace)
@@ -146,7 +201,8 @@ def _with_all_holders(rejection: TraceFinding, trace: Trace) -> TraceFinding:
     locks, times = map(events.column, ("lock", "time"))
     has_times = all(times[at] is not None for at in acquires)
     has_lease = header_value(trace.header, "lease") is not None
-    if has_times and (has_lease or not is_declared_total(trace)):
+    is_by_time = has_times and (has_lease or not is_declared_total(trace))
+    if is_by_time:
         acquires.sort(key=times.__getitem__)
     places = {one.place for one in rejection.core}
     lines = events.lines()
@@ -157,6 +213,12 @@ def _with_all_holders(rejection: TraceFinding, trace: Trace) -> TraceFinding:
     surplus = cited[-1]
     semaphore = locks[surplus].partition(_OF_PERMIT)[0] + _OF_PERMIT
     latest = {locks[at]: at for at in acquires[: acquires.index(surplus)] if locks[at].startswith(semaphore)}
+    instants = times if is_by_time else range(len(events))
+    for hold in _holds_in(trace):  # A lower limit retires some permits, whose last holders are then gone.
+        end = None if hold.end is None else instants[hold.end]
+        is_gone = end is not None and end < instants[surplus]
+        if is_gone and latest.get(hold.lock) == hold.acquire and hold.lock != locks[surplus]:
+            del latest[hold.lock]
     others = [events[at] for permit, at in latest.items() if permit != locks[surplus]]
     added = tuple(witness(event, "holds it too") for event in others)
     first = next((one.place for one in rejection.core if one.position == 1), None)

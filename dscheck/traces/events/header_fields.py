@@ -150,11 +150,6 @@ def is_program_log(trace: Trace) -> bool:
     return trace.is_guessed or trace.format == "log" or Fact.DECLARED in trace.edges.facts
 
 
-def reads_lock_modes(trace: Trace) -> bool:
-    """Whether `mode` and `permits` have a meaning. Under a header without `loose`, they are keys like any other."""
-    return header_value(trace.header, "loose") is not None or not is_exact(trace)
-
-
 def with_exactness(trace: Trace, *, exact: bool) -> Trace:
     """Return a trace whose header states whether it is exact. That does not change whether it is plain."""
     header = header_with_field(trace.header, "loose", not exact)

@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.events.arrays import Marks, distinct_numbers, np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.header_fields import reads_lock_modes
 from dscheck.traces.events.packed_events import SHARED, packed
 from dscheck.traces.exclusion.logged_holds import without_holds
 
@@ -14,7 +13,7 @@ from dscheck.traces.exclusion.logged_holds import without_holds
 def shared_marks(trace: Trace) -> Marks:
     """Return a mask of the acquires and releases that are marked as shared."""
     events = packed(trace.events)
-    marks: Marks = events.with_other_fields([SHARED]) & events.marks("holds") & reads_lock_modes(trace)
+    marks: Marks = events.with_other_fields([SHARED]) & events.marks("holds")
     if marks.any():
         marks[marks] = [str(value).lower() in ("true", "1") for value in events.field_values(SHARED)[marks]]
     return marks

@@ -11,14 +11,13 @@ from dataclasses import replace
 from dscheck.base.wording import closest
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ENTRY, Event, Trace
+from dscheck.traces.events.event import ENTRY, Event, Fact, Trace
 from dscheck.traces.events.header_fields import (
     REPLICATED_LOG,
     has_mark,
     header_with_field,
     is_exact,
     is_plain,
-    reads_lock_modes,
 )
 from dscheck.traces.events.packed_events import PERMITS, SHARED, PackedEvents, kinds_of, packed
 from dscheck.traces.events.stated_meanings import (
@@ -46,9 +45,13 @@ def with_own_meanings(trace: Trace) -> Trace:
         trace = _with_stated_keys(trace)
     if CLOCK.action in actions:
         trace = _with_joined_clocks(trace)
-    if reads_lock_modes(trace):
-        trace = _with_modes(trace if is_plain(trace.header) else _without_varying_permits(trace))
+    trace = _with_modes(trace if _has_stated_fields(trace) else _without_varying_permits(trace))
     return trace if is_exact(trace) else _with_stamps(trace)
+
+
+def _has_stated_fields(trace: Trace) -> bool:
+    """Return whether a mapping or an `as` has given the fields their names. A program may mean something else."""
+    return is_plain(trace.header) or trace.edges.is_mapped or Fact.DECLARED in trace.edges.facts
 
 
 def _with_doubt(trace: Trace, doubt: Doubt) -> Trace:

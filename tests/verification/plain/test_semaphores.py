@@ -51,6 +51,48 @@ def test_the_verdict_agrees_with_a_count_of_the_holders(seeds):
     assert codes == {0, 1}
 
 
+def rollout(seed):
+    """Return records whose acquires state different limits, and the exit code that counting the holders gives."""
+    rng = random.Random(seed)
+    holders, records, codes = {}, [], set()
+    for at in range(12):
+        node = f"n{rng.randrange(5)}"
+        record = {"time": f"2027-01-03T10:00:{at:02}Z", "node": node, "event": "lock_released"}
+        if holders.pop(node, None) is None:
+            holders[node] = rng.choice((2, 3, 3, 4))
+            record |= {"event": "lock_acquired", "limit": holders[node]}
+            if len(holders) > holders[node]:
+                codes.add(1 if len(holders) > max(holders.values()) else 3)
+        records.append(record)
+    return records, min(codes, default=0)
+
+
+@pytest.mark.parametrize("seeds", [range(12), *further_seeds(12, 200)])
+def test_unequal_permits_do_not_add_up(seeds):
+    codes = set()
+    for seed in seeds:
+        records, code = rollout(seed)
+        assert dscheck.verify(records, fields={"permits": "limit"}).exit_code() == code, seed
+        codes.add(code)
+    assert codes == {0, 1, 3}
+
+
+@pytest.mark.parametrize(("limit", "code"), [(2, 1), (3, 0)])
+def test_acquire_without_permits_has_those_of_its_lock(limit, code):
+    records = [{"node": node, "event": event} for event in ("lock_acquired", "lock_released") for node in "abc"]
+    records[0]["limit"] = records[1]["limit"] = limit
+    assert dscheck.verify(records, fields={"permits": "limit"}, order="total").exit_code() == code
+
+
+def test_rejection_under_a_lowered_limit_cites_only_the_holders():
+    steps = [("a", 3), ("b", 3), ("c", 3), ("a", None), ("b", None), ("c", None), ("d", 1), ("e", 1)]
+    records = [
+        {"node": n, "event": "lock_acquired" if limit else "lock_released", "limit": limit} for n, limit in steps
+    ]
+    (finding,) = dscheck.verify(records, fields={"permits": "limit"}, order="total").traces[0].answered
+    assert {one.node for one in finding.core} == {"d", "e"}
+
+
 @pytest.mark.parametrize(("permits", "conflicting"), [("2", 2), ("3", 0)])
 def test_a_diagram_names_the_semaphore_as_the_log_does(permits, conflicting):
     events = ("lock_acquired", "lock_released")

@@ -33,7 +33,6 @@ from dscheck.traces.events.header_fields import (
     REQUIREMENTS,
     expected,
     has_mark,
-    header_value,
     header_with_field,
     zero_bounds,
 )
@@ -309,8 +308,7 @@ class _NativeReader:
         if not header.nodes:
             header = replace(header, nodes=nodes_in(events))
         name = f"{self._file} ({len(self._traces) + 1})" if self._traces else self._file
-        reads_modes = self._header is None or header_value(header, "loose") is not None
-        unread = self._builder.unread(has_holds=reads_modes and bool(marks_of(events, "holds").any()))
+        unread = self._builder.unread(has_holds=bool(marks_of(events, "holds").any()))
         notes = (*timing.notes, *clock_notes, *unread, *_unread_clocks(self._builder.unknown))
         # Plain integers are exact in this format.
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
