@@ -85,7 +85,7 @@ def report(
 
 
 def load_report(file: str) -> Report | TraceReport:
-    """Load a JSON report from a file, or from standard input if the name is `-`.
+    """Load a JSON report from a file, or from standard input if the name is `-`, and mask its secrets.
 
     Raises:
         UserError: the file is unreadable or is not a dscheck report.
@@ -93,7 +93,12 @@ def load_report(file: str) -> Report | TraceReport:
     with reading(file):
         data = sys.stdin.buffer.read() if file == "-" else Path(file).read_bytes()
         text = decoded(data)
-    return report_from_json(text, file)
+    saved = report_from_json(text, file)
+    if isinstance(saved, Report):
+        return saved
+    from dscheck.verification.explaining.masking.results import masked_saved_report
+
+    return masked_saved_report(saved)
 
 
 def select_results(results: Report | TraceReport, names: Sequence[str], number: int | None) -> Report | TraceReport:

@@ -9,6 +9,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.cli.output_options import TRACE_FORMATS
+from dscheck.cli.report import load_report
 from dscheck.report.diagrams.picture import NothingToDraw
 from dscheck.report.formats import render_report
 from dscheck.traces.account import Cause, Doubt
@@ -69,6 +70,12 @@ def outputs(report):
             assert report.exit_code() != 1
 
 
+def assert_saved_unchanged(report):
+    saved = render_report(report, "json")
+    Path("saved.json").write_text(saved, "utf-8")
+    assert render_report(load_report("saved.json"), "json") == saved
+
+
 def assert_no_secret(text, where=""):
     assert [text[text.index(mark) - 60 :][:120] for mark in MARKS if mark in text] == [], where
 
@@ -105,6 +112,18 @@ def assert_no_secret(text, where=""):
         r"-----BEGIN PRIVATE KEY-----\nMIIEvhunter2hunter2\n-----END",
         "got ghp_hunter2hunter2hunter2",
         "got eyJhunter2hunter2.eyJhunter2.hunter2",
+        *("dbPass=hunter", "PGPASSWORD=hunter", "PASSWORD_OF_DB=hunter", "password2=hunter", "API key: hunter"),
+        *("secretAccessKey: hunter", "api_key_prod=hunter2", "GITHUB_TOKEN_RO=hunter2hunter2", "X-Api-Key: hunter"),
+        *("['etcdctl', '--password', 'hunter', 'lock']", r"[\"--token\",\"hunter\"]", "[etcdctl, --password, hunter2]"),
+        *("-password hunter", "password -> hunter", "env['PASSWORD'] = 'hunter'", "('password', 'hunter2')"),
+        *("requirepass hunter2", "AUTH hunter2", "the password is hunter2", "password\thunter2", "password%3Dhunter"),
+        *('setPassword("a hunter")', 'password: Some("a hunter")', "IDENTIFIED BY 'a hunter'", "pass: hunter2"),
+        *('{"name": "DB_PASSWORD", "value": "hunter"}', "Uid=app;Pwd={a;}}hunter};", "Pwd={hunter};", "Pwd={hunter2}"),
+        *("Authorization: Negotiate hunter", 'Authorization: Digest user="a", response="hunter"', "curl -u app:hunter"),
+        *("map[Authorization:[Splunk hunter]]", "{'Proxy-Authorization': 'NTLM hunter'}", "fence=3 pw=hunter"),
+        *("postgres://app:a/hunter@db/app", "postgres://app@srv:hunter@srv/shop", "redis://a:b@c,redis://a:hunter@d"),
+        *("https://b/k?X-Amz-Credential=hunter&X-Amz-Signature=hunter", "GET /k?sv=1&sig=hunter%3D"),
+        pytest.param(f"password='{'a ' * 2000}hunter'", id="long"),
     ],
 )
 def test_secret_is_masked_once(text):
@@ -119,6 +138,11 @@ def test_secret_is_masked_once(text):
         *("token=17", 'token="17"', "token=1741946400000000000", "token=lease-17", "token=(3, 17)", "--token 17"),
         *("fencing_token=9f8e7d6c", "has_token=False", "passes the token to 2", "--- PASS: TestA", "PWD=/srv/app"),
         *("http://db:5432/a", "http://db:54…", "akka://cluster@10.0.0.1:2552", "password={pw}", "e.password == other"),
+        *("bypass=cache", "--- PASS: TestRaft2A", "password expired for user12", "['user', 'password', 'host']"),
+        *("token_holder=node12", "secret_name=db1234", "token.go:45", "passes the token node12", "token_ring: started"),
+        *("got token 9f8e7d6c-1234-4abc-9f8e-7d6c5b4a3f2e", "commit=9f8e7d6c5b4a", "key=user1234", "auth: user12 left"),
+        *("http://db:80/mail/a@b", "/k?index=17&term=3", "signature=9f8e7d6c", "--password --verbose", "pass 1500ms"),
+        *("Authorization: Bearer {word} sent", "authorization failed for n1", "token lock=jobs12345678"),
         *("--field token=fence_number", "--word 'passes on the token=release'"),
     ],
 )
@@ -126,7 +150,15 @@ def test_other_text_is_not_masked(text):
     assert masked(text, VerifyOptions()) == text
 
 
-@pytest.mark.parametrize("text", ["The line is `login password=hunter2`. Pass --gaps.", "{'pwd': 'hunter2… | {'a': 1}"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "The line is `login password=hunter2`. Pass --gaps.",
+        "{'pwd': 'hunter2… | {'a': 1}",
+        '{"msg":"Authorization: Bearer hunter2","url":"redis://a:hunter2@db","mail":"a@b"}',
+        "['--password', 'hunter2', 'lock']",
+    ],
+)
 def test_text_around_a_secret_stays(text):
     assert masked(text, VerifyOptions()) == text.replace("hunter2", "***")
 
@@ -140,6 +172,14 @@ def test_skipped_value_that_is_part_of_a_secret_is_not_listed(ending, order):
     lines = (f"2025-03-14 10:00:0{at} {node} {verb} {ending.format(node)}\n" for at, (node, verb) in enumerate(order))
     for form, text in outputs(verified("".join(lines), words=LOCK)):
         assert_no_secret(text, form)
+
+
+def test_common_value_of_a_signed_url_is_masked_only_there():
+    assert masked("/k?expires=3600&sig=hunter2 token=3600", VerifyOptions()) == "/k?expires=***&sig=*** token=3600"
+
+
+def test_credential_is_masked_without_its_header():
+    assert_no_secret(str(masked(["Authorization: NTLM hunter2hunter2 sent", "got hunter2hunter2"], VerifyOptions())))
 
 
 def test_doubt_keeps_its_attributes():
@@ -190,6 +230,18 @@ def test_no_format_has_a_secret(case):
     assert report.exit_code() == code
     for form, text in outputs(report):
         assert_no_secret(text, form)
+    assert_saved_unchanged(report)
+
+
+@pytest.mark.parametrize("left", ["dbPass=hunter", "Authorization: *** hunter"])
+def test_saved_report_is_masked_when_it_is_rendered(left, capsys):
+    saved = render_report(verified(holds(lock="PLACE")), "json")
+    Path("saved.json").write_text(saved.replace("PLACE", left), "utf-8")
+    for form in ("text", "json", "junit"):
+        assert run(["report", "saved.json", "--format", form]) == 0
+        text = capsys.readouterr().out
+        assert "***" in text
+        assert_no_secret(text, form)
 
 
 def test_short_capture_is_masked():
@@ -234,6 +286,7 @@ def test_states_of_a_spec_are_not_masked(header):
     assert report.exit_code() == 1
     assert "token = holding" in str(report)
     assert [form for form, text in outputs(report) if "***" in text] == []
+    assert_saved_unchanged(report)
 
 
 def test_formula_is_not_masked():
@@ -241,6 +294,7 @@ def test_formula_is_not_masked():
     report = verified(prose("it"), rules=rules)
     assert report.exit_code() == 1
     assert [form for form, text in outputs(report) if "***" in text] == []
+    assert_saved_unchanged(report)
 
 
 def test_template_is_not_masked_but_its_line_is():
@@ -248,6 +302,7 @@ def test_template_is_not_masked_but_its_line_is():
     report = verified(prose("secret=shared"), words=words)
     assert "`{node} acquired secret=shared`" in " ".join(str(report).split())
     assert all("secret=***" in witness.quote for finding in report.traces[0].findings for witness in finding.core)
+    assert_saved_unchanged(report)
 
 
 def test_drafted_command_still_matches(capsys):

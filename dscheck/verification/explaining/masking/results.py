@@ -15,7 +15,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, advised
 from dscheck.traces.logs.syntax.files.sources import can_read_again, lines_at, open_source
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.verdict import ShownLine, Unreadable
+from dscheck.traces.verdict import ShownLine, TraceReport, Unreadable
 from dscheck.traces.wording.secrets import MASK, may_have_secret, secrets_in
 
 if TYPE_CHECKING:
@@ -44,15 +44,36 @@ def masked[Result](
     """
     contents = _Contents()
     contents.add(result)
-    whole = "\n".join(contents.texts)
-    lines = list(_cited_lines(files, contents.places, whole))
-    texts = (*contents.texts, *lines)
-    if not (may_have_secret("\n".join((whole, *lines))) and any(any(secrets_in(text)) for text in texts)):
+    texts = (*contents.texts, *_cited_lines(files, contents.places, "\n".join(contents.texts)))
+    if not _has_secret(texts):
         return result
+    from dscheck.verification.explaining.masking.statements import stated_texts
+
+    return _without_secrets(result, texts, contents, *stated_texts(options, specs, files))
+
+
+def masked_saved_report(report: TraceReport) -> TraceReport:
+    """Mask a report that was loaded from JSON. The release that wrote it may have recognized fewer secrets, or none."""
+    contents = _Contents()
+    contents.add(report)
+    if not _has_secret(contents.texts):
+        return report
+    from dscheck.verification.explaining.masking.statements import quoted_texts
+
+    return _without_secrets(report, contents.texts, contents, *quoted_texts(report))
+
+
+def _has_secret(texts: Collection[str]) -> bool:
+    return may_have_secret("\n".join(texts)) and any(any(secrets_in(text)) for text in texts)
+
+
+def _without_secrets[Result](
+    result: Result, texts: Iterable[str], contents: _Contents, of_specs: str, others: Iterable[str]
+) -> Result:
     from dscheck.verification.explaining.masking.statements import Statements
     from dscheck.verification.explaining.masking.texts import Masker
 
-    statements = Statements(options, specs, files, contents.nodes, contents.checks)
+    statements = Statements(of_specs, others, contents.nodes, contents.checks)
     rewritten: Result = _rewritten(result, Masker(texts, statements), is_quotation=False)
     return rewritten
 

@@ -41,7 +41,8 @@ class Masker:
     def __init__(self, texts: Iterable[str], statements: Statements) -> None:
         self._statements = statements
         searched = (_DRAFTED_NAME.sub("", text) for text in texts)
-        found = (secret.value for text in searched for secret in self._secrets(text, is_quotation=False))
+        secrets = (secret for text in searched for secret in self._secrets(text, is_quotation=False))
+        found = (secret.value for secret in secrets if not secret.is_local)
         self._values = {value for value in found if len(value) >= _MIN_LENGTH and not statements.is_name(value)}
         self._by_beginning: dict[str, list[str]] = defaultdict(list)
         for value in self._values:
@@ -152,6 +153,6 @@ def _overlap(text: str, values: Sequence[str]) -> int:
 
 
 def _replaced(text: str, spans: Sequence[_Span], replacement: str) -> str:
-    for start, end in reversed(spans):
-        text = f"{text[:start]}{replacement}{text[end:]}"
-    return text
+    starts = (0, *(end for _, end in spans))
+    ends = (*(start for start, _ in spans), len(text))
+    return replacement.join(text[start:end] for start, end in zip(starts, ends, strict=True))
