@@ -1,24 +1,30 @@
-"""Forbidden calls: the arguments of an action for which its `when` is false, such as `buy` for a seat that is sold."""
+"""Forbidden calls: the arguments of an action for which its `when` is false, such as `buy` for a seat that is sold.
+
+For a handler, such a call is an *early delivery*: that of a waiting message which no handler of its kind accepts.
+"""
 
 from collections.abc import Iterator
 from functools import lru_cache
-from itertools import chain, zip_longest
+from itertools import chain, product, zip_longest
 from random import Random
 
 from dscheck.base.record import record
 from dscheck.model_checking.model.analysis.traversal import conjuncts, parts_of
-from dscheck.model_checking.model.expressions import Expression, Invoke, Read
-from dscheck.model_checking.model.layout import State
-from dscheck.model_checking.model.system import Rule, System, WrittenGuard
+from dscheck.model_checking.model.domains import element_of
+from dscheck.model_checking.model.effects import Note
+from dscheck.model_checking.model.expressions import Bound, Expression, Invoke, Read
+from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.model.system import HANDLER_KINDS, Rule, System, WrittenGuard
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
 from dscheck.model_checking.semantics.explaining.comparisons import values_compared
-from dscheck.model_checking.semantics.step import Binding, Transition, parameter_bindings
+from dscheck.model_checking.semantics.step import Binding, EvaluatedNote, Transition, parameter_bindings
 from dscheck.test_generation.labelled import Label, SpecRuns
 
 MAX_CALLS = 100  # of one action in one state
 _FAULT_ROLES = frozenset({"up", "honest", "paused"})  # The lowering adds tests of these to parameter sets.
 
-_Call = tuple[int, tuple[Binding, ...]]  # the index of a rule, and its parameters
+
+_Call = tuple[int, tuple[Binding, ...]]  # the index of a rule, and its parameters. A message's come last.
 
 
 @record
@@ -48,6 +54,8 @@ def varying_parameters(system: System, action: str) -> Iterator[str]:
         return isinstance(part, Invoke) or (isinstance(part, Read) and part.variable in variables)
 
     for _, rule in guarded_rules(system, action):
+        if rule.kind in HANDLER_KINDS:
+            continue
         for parameter in rule.parameters:
             if any(map(reads_state, parts_of(parameter.over))):
                 yield parameter.name
@@ -67,9 +75,11 @@ def forbidden_calls(runs: SpecRuns, action: str, states: tuple[State, ...]) -> F
         calls = _sample(runs, calls, first)
     labels = []
     for index, bindings in calls:
-        process = system.rules[index].process
-        assert process is not None
-        labels.append(runs.label((process, bindings[0].value), first, Transition(index, bindings, first)))
+        rule = system.rules[index]
+        assert rule.process is not None
+        notes = (_delivery_note(rule, bindings),) if rule.kind in HANDLER_KINDS else ()
+        step = Transition(index, bindings[:-2] if rule.kind == "quorum" else bindings, first, notes=notes)
+        labels.append(runs.label((rule.process, bindings[0].value), first, step))
     return ForbiddenCalls(tuple(labels), is_sample)
 
 
@@ -82,11 +92,62 @@ def describe_guard(system: System, label: Label, state: State) -> tuple[str, str
 
 
 def _calls(system: System, action: str, state: State) -> Iterator[_Call]:
+    yield from _early_deliveries(system, action, state)
     for index, rule in guarded_rules(system, action):
+        if rule.kind in HANDLER_KINDS:
+            continue
         when = _guard(system, index)
         for bindings, scope in parameter_bindings(system, rule, state):
             if _truth(when.is_running, scope) and _truth(when.condition, scope) is False:
                 yield index, bindings
+
+
+def _early_deliveries(system: System, name: str, state: State) -> Iterator[_Call]:
+    """Yield one call for each waiting message for which the `when` of every handler of this name is false."""
+    handlers = [
+        (index, rule)
+        for index, rule in enumerate(system.rules)
+        if rule.name == name and rule.kind in HANDLER_KINDS and not rule.torn and rule.fault_variant != "lie"
+    ]
+    early: dict[object, _Call] = {}
+    accepted: set[object] = set()
+    for index, rule in handlers:
+        for bindings in _waiting_messages(system, rule, state):
+            own, *_, sender, message = bindings
+            identity = own.domain, own.value, sender.domain, sender.value, message.value
+            scope = _scope(system, state, bindings)
+            if rule.when is None or (
+                message.value[0] == rule.about and _truth(rule.when.condition, scope) is not False
+            ):
+                accepted.add(identity)
+            elif _truth(rule.when.is_running, scope):
+                early.setdefault(identity, (index, bindings))
+    return (call for identity, call in early.items() if identity not in accepted)
+
+
+def _waiting_messages(system: System, rule: Rule, state: State) -> Iterator[tuple[Binding, ...]]:
+    """Yield each message that waits for a handler: its receiver, a quorum's common fields, its sender and itself."""
+    if rule.quorum is None:
+        yield from (bindings for bindings, _ in parameter_bindings(system, rule, state))
+        return
+    tally = rule.quorum.tally
+    senders, receivers = tally.indices
+    parameters = {parameter.name: parameter for parameter in rule.parameters}
+    for sender, receiver in product(range(senders.size), range(receivers.size)):
+        for vote in sorted(state[layout_of(system).slot(tally.name, (sender, receiver))], key=repr):
+            yield (
+                Binding("self", receiver, receivers, shown=False),
+                *(Binding(name, vote[1 + at], parameters[name].domain) for name, at in rule.common_fields),
+                Binding("sender", sender, senders, shown=False),
+                Binding("message", vote, element_of(tally.domain), shown=False),
+            )
+
+
+def _delivery_note(rule: Rule, bindings: tuple[Binding, ...]) -> EvaluatedNote:
+    own, *_, sender, message = bindings
+    operands = (Bound(binding.name, binding.domain) for binding in (message, sender, own))
+    note = Note("heard" if rule.kind == "quorum" else "received", *operands)
+    return EvaluatedNote(note, message.value, sender.value, own.value)
 
 
 def _sample(runs: SpecRuns, calls: list[_Call], state: State) -> list[_Call]:

@@ -94,6 +94,7 @@ RuleKind = OneOf[
     "pause", "resume", "expiry", "hold", "observation", "clock_back",
 ]  # fmt: skip
 _FAULT_KINDS = frozenset({"fade", *(kind.rule_kind for kind in FAULTS.values() if kind.rule_kind)})
+HANDLER_KINDS = frozenset({"arrival", "quorum"})
 WAITING_KINDS = frozenset({"expiry", "hold"})  # A deadline passes, but its timeout or message is not handled yet.
 UNOBSERVED_KINDS = WAITING_KINDS | {"pause", "resume"}  # No process does anything in these steps, so none logs them.
 # An implementation takes these steps by itself, so a model-based test need not drive them.
@@ -146,10 +147,11 @@ class Obligation:
 
 @record
 class WrittenGuard:
-    """The `when` of an action, without what the lowering adds to its guard. Rewriting a rule does not update it.
+    """The `when` of an action or handler, without what the lowering adds. Rewriting a rule does not update it.
 
     Attributes:
-        is_running: The formula that the process is up, honest and not paused.
+        condition: For a quorum handler, only the part that is `QuorumGuard.when`.
+        is_running: The formula that the process is up, honest and not paused, and that a single message can reach it.
     """
 
     condition: Expression
@@ -211,7 +213,7 @@ class Rule:
         common_fields: For a quorum, each name that is a field in which its votes agree, and the field's position.
         declared_guard: The guard as written, if it compares times. The body then tests that part.
         deadline_test: The part of the guard that tests whether the step's own deadline can be the next.
-        when: The `when` of an action that has one. Model-based tests derive forbidden calls from it.
+        when: The `when` of an action or handler that has one. Model-based tests derive forbidden calls from it.
         quorum: The head of the quorum handler that the rule runs, if any.
     """
 

@@ -151,8 +151,9 @@ class UnreachedRules:
 
 def unreached_rules(runs: SpecRuns, roles: Roles, *, settled: bool) -> UnreachedRules:
     """Search the first `MAX_STATES` states, depth first, for a way to drive each rule."""
-    missing = possible_rules(runs.system).intersection(roles.driven)
-    switched_off = frozenset(roles.driven.keys() - missing)
+    with_method = {name for name, method in roles.driven.items() if method}
+    missing = possible_rules(runs.system) & with_method
+    switched_off = frozenset(with_method - missing)
     is_proved = True
     for state in drivable_states(runs, roles.driven, roles.spontaneous, settled=settled, limit=MAX_STATES):
         if state is None:

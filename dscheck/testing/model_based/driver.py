@@ -19,19 +19,26 @@ from dscheck.base.options import setting_texts
 from dscheck.base.source import contents_with_references
 from dscheck.base.wording import listed
 from dscheck.conformance.checker import conforms
-from dscheck.conformance.constraints import ObservedValue
+from dscheck.conformance.constraints import START, ObservedValue, ends_of
 from dscheck.host.terminal import dscheck_command
 from dscheck.model_checking.model.layout import State
-from dscheck.model_checking.model.system import UNOBSERVED_KINDS, WAITING_KINDS
+from dscheck.model_checking.model.system import HANDLER_KINDS, UNOBSERVED_KINDS, WAITING_KINDS
+from dscheck.model_checking.semantics.step import EvaluatedNote, Transition, initial_notes
 from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
 from dscheck.test_generation.forbidden_calls import describe_guard
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
+from dscheck.testing.model_based.described_messages import DescribedMessage, MessageReader
 from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_spontaneous, require_run_of_spec
 from dscheck.testing.model_based.int_enums import has_int_enum, with_enum_names
+from dscheck.testing.model_based.mailbox import Mailbox
+from dscheck.testing.model_based.monitored_assertions import ASSERTION, completes, with_monitored_assertions
+from dscheck.testing.model_based.network_choices import fitting_label, network_choices, starting_states
+from dscheck.testing.model_based.quorum_votes import QuorumVotes
 from dscheck.testing.model_based.refusals import Refusals
 from dscheck.testing.model_based.roles import Roles, WrongAdapter, roles_of
+from dscheck.testing.model_based.unobserved_variables import UnobservedVariables
 from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome, without_details
 from dscheck.traces.recorder import save_trace
@@ -39,15 +46,20 @@ from dscheck.traces.recorder import save_trace
 MAX_CANDIDATE_STATES = 20_000
 _MAX_LISTED_REFUSALS = 6  # of one action in one state
 _BOUND_HELP = "help: if a part of the guard only bounds the model, move it to a `require` in the body"
+_BUFFER_HELP = "help: if the code rightly keeps or answers such a message, take the handler out of `refuses`"
 _REPAIR_SPEC = (
     "`dscheck check` shows the failure. Repair the spec; if it only outgrows a bound of the model, add a `require`"
 )
+_DELIVERY_KINDS = ("received", "heard")
 _FIRST_LINE = 2  # Line 1 of a trace file is the header.
 _SOME_PROPERTY = ""  # accompanies every violation, so that it remains if paths violate different properties
 _NOT_REPRODUCED = (
     "\nnote: `dscheck verify` does not reproduce this failure. It needs a step to check, "
     "never requires a fault, and allows unrecorded loss and duplication."
 )
+
+
+_Way = tuple[State, Transition]  # a candidate state, and a transition from it
 
 
 class _Unreproduced(str):
@@ -63,7 +75,7 @@ class _TraceNote(str):
 
 
 class Deviation(AssertionError):
-    """The implementation reached a state that its spec does not allow.
+    """The implementation reached a state, or sent a message, that its spec does not allow.
 
     The message is computed lazily, because Hypothesis raises hundreds of these while shrinking and prints one.
     """
@@ -134,6 +146,7 @@ class Driver:
         settled: bool = True,
         save_to: str | Path | None = None,
         rotation: int | None = 0,
+        steps: Sequence[str] = (),
     ) -> None:
         """Make the initial observation.
 
@@ -145,6 +158,7 @@ class Driver:
             settled: whether `observe` waits until no spontaneous step is enabled.
             save_to: the file in which to save the trace on failure.
             rotation: the order of the forbidden calls, as for `Refusals`.
+            steps: the labels of the run, if they are known in advance.
 
         Raises:
             Deviation: the observation matches no initial state, or a forbidden call is not refused.
@@ -167,10 +181,13 @@ class Driver:
         self._events: list[Event] = []
         self._refused: dict[int, list[Label]] = {}  # by the number of events before them
         self._ever_broken: set[str] = set()
-        self._possible: dict[State, frozenset[str]] = {state: self._broken(None, state) for state in runs.initial()}
+        self._possible = {state: self._broken(None, state) for state in starting_states(runs, roles, steps)}
         self._initial: Mapping[str, Any] = {}
         self._failing_rules: set[str] = set()
         self._withheld_rules: set[str] = set()
+        self._mailbox = Mailbox(MessageReader(runs, loop)) if roles.has_mailbox else None
+        self._votes = QuorumVotes(runs)
+        self._unobserved = UnobservedVariables(runs.system)
         self.look()
 
     # --- Steps ---
@@ -178,11 +195,15 @@ class Driver:
     def enabled(self, rule: str | None = None) -> list[Label]:
         """Return the driven steps that are enabled in every candidate state, optionally only those of `rule`."""
         names = self._roles.driven.keys() if rule is None else {rule}
-        common: dict[str, Label] | None = None
+        common: dict[object, Label] | None = None
         for state in self._possible:
-            here = {label.text: label for label in self.runs.labels(state) if _can_be_driven(label, names)}
-            common = here if common is None else {text: label for text, label in common.items() if text in here}
+            here = {self._call_of(label): label for label in self.runs.labels(state) if _can_be_driven(label, names)}
+            common = here if common is None else {call: label for call, label in common.items() if call in here}
         return list((common or {}).values())
+
+    def _call_of(self, label: Label) -> object:
+        """Return what the driver decides about a step."""
+        return (label.text, network_choices(label)) if self._mailbox else label.text
 
     def do(self, label: Label) -> None:
         """Execute one of the `enabled()` steps, then observe the implementation.
@@ -191,16 +212,19 @@ class Driver:
             Deviation: the spec does not allow the observation.
         """
         __tracebackhide__ = True
+        if label.heard and self._roles.is_delivered(label.rule):
+            label = self._votes.as_taken(label, next(iter(self._possible)))
         self._record(label)
         with self._save_on_failure():
             try:
-                self._call(label)
+                self._execute(label)
+            except Deviation:
+                raise
             except Exception as error:
                 if self.refusals.expected:  # An earlier refusal may have changed state that is not observed.
                     error.add_note(f"raised by `{label.text}`, which the spec allows{self._history()}")
                 raise
-            self._step(label.text)
-            self._observe()
+            self._observe(label)
         self._try_forbidden_calls()
 
     def do_failing(self, text: str) -> bool:
@@ -208,10 +232,11 @@ class Driver:
         __tracebackhide__ = True
         for state in self._possible:
             for label in self.runs.failing_labels(state):
-                if label.text == text and label.rule in self._roles.driven:
+                has_message = label.sender or label.heard or not self._roles.is_delivered(label.rule)
+                if label.text == text and label.rule in self._roles.driven and has_message:
                     self._record(label)
                     with self._save_on_failure():
-                        self._call(label)
+                        self._execute(label)
                     return True
         return False
 
@@ -269,6 +294,16 @@ class Driver:
                 f"{_REPAIR_SPEC}{self._history()}"
             )
 
+    def report_untested(self) -> None:
+        """Log what the run has not tested.
+
+        Raises:
+            WrongAdapter: no run can try an entry of `refuses`.
+        """
+        __tracebackhide__ = True
+        self._unobserved.report(self.adapter)
+        self.refusals.report_untried()
+
     # --- Forbidden calls ---
 
     def _try_forbidden_calls(self) -> None:
@@ -282,7 +317,7 @@ class Driver:
             self._refused.setdefault(len(self._events), []).append(label)
 
     def _require_refusal(self, label: Label) -> None:
-        """Make a forbidden call. Raise `Deviation` unless it ends as `refuses` says, and changes nothing."""
+        """Make a forbidden call. Raise `Deviation` unless it ends as `refuses` says, and has no effect."""
         __tracebackhide__ = True
         expected = self.refusals.expected[label.rule]
         try:
@@ -305,11 +340,18 @@ class Driver:
             error.add_note(f"raised by observe() when the forbidden `{label.text}` had {outcome}{self._history()}")
             raise
         changes = self.runs.describe_differences(seen, self._possible)
-        if changes or (has_returned and expected):
-            raise self._missed_refusal(label, outcome, changes, has_returned=has_returned)
+        sent = self._mailbox.reader.take() if self._mailbox else []
+        if changes or sent or (has_returned and expected):
+            raise self._missed_refusal(label, outcome, changes, sent, has_returned=has_returned)
 
     def _missed_refusal(
-        self, label: Label, outcome: str, changes: str = "", *, has_returned: bool = False
+        self,
+        label: Label,
+        outcome: str,
+        changes: str = "",
+        sent: Sequence[DescribedMessage] = (),
+        *,
+        has_returned: bool = False,
     ) -> Deviation:
         """Save the trace with a forbidden call as its last step, and return the failure."""
         guard, values = describe_guard(self.runs.system, label, next(iter(self._possible)))
@@ -318,32 +360,76 @@ class Driver:
         rows = {
             "guard": guard,
             "where": values,
-            "expected": f"{ending} and changes nothing",
+            "expected": f"{ending}, and sends and changes nothing"
+            if self._mailbox
+            else f"{ending} and changes nothing",
             "actual": outcome,
             "changed": changes,
+            "sent": self._mailbox.text(sent) if self._mailbox else "",
         }
-        table = "\n".join(f"  {name:<8}  {text}" for name, text in rows.items() if text)
+        table = _table(rows)
         history = self._history() or "\nin the initial state"
         if has_returned:
-            message = f"the implementation does not refuse `{label.text}`\n{table}{history}\n{_BOUND_HELP}"
+            advice = _BUFFER_HELP if label.kind in HANDLER_KINDS else _BOUND_HELP
+            message = f"the implementation does not refuse `{label.text}`\n{table}{history}\n{advice}"
         else:  # The code knows this guard, so it is no bound of the model, and a `require` would hide the bug.
             message = f"the implementation does not refuse `{label.text}` cleanly\n{table}{history}"
         self._record(label)
-        if self._save_to is None:
-            return Deviation(partial(str, message))
-        failure = Deviation(partial(_noting_if_accepted, self.runs, self.trace, self._roles, message))
+        self._record_sends(sent)
+        failure = self._deviation(message)
         self._save(failure)
         return failure
 
-    # --- Candidate states ---
+    def _deviation(self, message: str) -> Deviation:
+        if self._save_to is None:
+            return Deviation(partial(str, message))
+        return Deviation(partial(_noting_if_accepted, self.runs, self.trace, self._roles, message))
 
-    def _broken(self, before: State | None, state: State) -> frozenset[str]:
-        names = self.runs.broken(before, state)
-        self._ever_broken |= names
-        return names | {_SOME_PROPERTY} if names else names
+    # --- Calls of the adapter ---
+
+    def _execute(self, label: Label) -> None:
+        """Make the calls for a step that the spec allows."""
+        __tracebackhide__ = True
+        if label.kind == "crash" and label.process is not None:
+            self._votes.forget(label.process)
+        if label.heard and self._roles.is_delivered(label.rule):
+            self._deliver_quorum(label)
+        elif self._roles.driven[label.rule]:
+            self._call(label)
+
+    def _deliver_quorum(self, label: Label) -> None:
+        """Deliver votes until the implementation reacts. Raise `Deviation` if it does so without a quorum."""
+        __tracebackhide__ = True
+        assert self._mailbox is not None
+        reader = self._mailbox.reader
+        voters = []
+        for vote, may_act in self._votes.deliveries(label, next(iter(self._possible))):
+            self._deliver(vote)
+            voters.append(self.runs.system.process_name(*ends_of(vote)[0]))
+            changes = self.runs.describe_differences(self._observation()[1], self._possible)
+            sent = reader.peek()
+            if not (changes or sent):
+                continue
+            if may_act:
+                return
+            self._record_sends(sent)
+            table = _table({"votes": ", ".join(voters), "changed": changes, "sent": self._mailbox.text(sent)})
+            heading = f"the implementation acts before it has a quorum, in `{label.text}`"
+            raise self._deviation(f"{heading}\n{table}{self._history()}")
+
+    def _deliver(self, note: EvaluatedNote) -> Any:
+        __tracebackhide__ = True
+        assert self._mailbox is not None
+        sender, receiver = (ProcessName(self.runs.system.process_name(*end), *end) for end in ends_of(note))
+        return self.loop.call(self.adapter.deliver, receiver, sender, self._mailbox.data(note))
 
     def _call(self, label: Label) -> Any:
+        """Call the adapter once, for a step or a forbidden call."""
         __tracebackhide__ = True
+        if self._roles.is_delivered(label.rule):
+            if label.heard:
+                self._votes.note_early(label)
+            return self._deliver(_delivered(label))
         assert label.process is not None or label.node == NETWORK
         method = getattr(self.adapter, self._roles.driven[label.rule])
         arguments = deepcopy(dict(label.arguments))  # The implementation may mutate them, and labels are cached.
@@ -365,13 +451,65 @@ class Driver:
         places = [(process, index) for process, size in sets.items() for index in range(size)]
         return ProcessName(node, *places[self.runs.nodes.index(node)])
 
-    def _step(self, text: str) -> None:
+    # --- Candidate states ---
+
+    def _broken(self, before: State | None, state: State) -> frozenset[str]:
+        names = self.runs.broken(before, state)
+        self._ever_broken |= names
+        return names | {_SOME_PROPERTY} if names else names
+
+    def _step(self, label: Label) -> None:
+        """Replace the candidates by their successors under a step that has been executed."""
+        __tracebackhide__ = True
+        ways = [
+            (state, other.transition)
+            for state in self._possible
+            for other in self.runs.labels(state)
+            if other.successor is not None and self._is_same_call(label, other)
+        ]
         after: dict[State, frozenset[str]] = {}
-        for state, broken in self._possible.items():
-            for label in self.runs.labels(state):
-                if label.text == text and label.successor is not None:
-                    _add(after, label.successor, broken | self._broken(state, label.successor))
+        for state, step in self._with_same_sends(ways, f"in `{label.text}`"):
+            assert step.successor is not None
+            self._unobserved.note_step(state, step.successor)
+            _add(after, step.successor, self._possible[state] | self._broken(state, step.successor))
         self._possible = after
+
+    def _is_same_call(self, label: Label, other: Label) -> bool:
+        """Return whether the call for a step may execute another. `deliver` leaves a handler's choices to the code."""
+        if other.text == label.text:
+            return self._call_of(other) == self._call_of(label)
+        if not (label.choices and self._roles.is_delivered(label.rule)) or other.torn:
+            return False
+        is_same_delivery = other.transition.rule == label.transition.rule and _received(other) == _received(label)
+        return is_same_delivery and network_choices(other) == network_choices(label)
+
+    def _stay(self) -> None:
+        """Keep the candidates that send what the implementation has: the messages of `on start`, and later none."""
+        __tracebackhide__ = True
+        if self._mailbox is None:
+            return
+        starts = [(state, ()) for state in self._possible] if self.observations else initial_notes(self.runs.system)
+        ways = [
+            (state, Transition(START, (), state, notes=notes)) for state, notes in starts if state in self._possible
+        ]
+        kept = self._with_same_sends(ways, "between steps" if self.observations else "at the start")
+        self._possible = {state: self._possible[state] for state, _ in kept}
+
+    def _with_same_sends(self, ways: list[_Way], when: str) -> list[_Way]:
+        """Return the transitions that send what the implementation has sent. Raise `Deviation` if there is none."""
+        __tracebackhide__ = True
+        mailbox = self._mailbox
+        if mailbox is None:
+            return ways
+        sent = mailbox.reader.take()
+        self._record_sends(sent)
+        agreeing = [(state, step) for state, step in ways if mailbox.agrees(sent, step)]
+        if not agreeing:
+            rows, advice = mailbox.difference(sent, (step for _, step in ways))
+            heading = f"the implementation sends other messages than {self.runs.system.protocol} {when}"
+            raise self._deviation(f"{heading}\n{_table(rows)}{self._history()}\n{advice}".rstrip())
+        mailbox.follow(sent, [step for _, step in agreeing])
+        return agreeing
 
     def _observation(self) -> tuple[dict[str, Any], Sequence[ObservedValue]]:
         """Call `observe`. Return its values as the trace records them, and resolved to variables of the spec."""
@@ -387,16 +525,22 @@ class Driver:
         ]
         return {one.name: one.recorded for one in named}, named
 
-    def _observe(self) -> None:
+    def _observe(self, executed: Label | None = None) -> None:
+        """Observe the implementation, and keep the candidates that agree with its messages and its state."""
         __tracebackhide__ = True
+        values, seen = self._observation()  # This comes first, because it may wait for tasks that send.
+        if executed is None:
+            self._stay()
+        else:
+            self._step(executed)
         self._take_spontaneous_steps()
-        values, seen = self._observation()
+        self._unobserved.note_observation(seen)
         self.observations += 1
         self.has_compared |= bool(seen)
         if self._roles.spontaneous:
             quiet = "quiet" if self._settled else True
             self._add_event(Event(NETWORK, 0, variables=values, other={"observes": quiet}))
-        elif not self._events:
+        elif self.observations == 1 or not self._events:
             self._initial = values
         else:
             self._events[-1] = _with_values(self._events[-1], values)
@@ -433,6 +577,7 @@ class Driver:
                 if label.kind not in WAITING_KINDS:  # The implementation need not wait for time to pass.
                     active.add(state)
                 self.spontaneous_labels.add(label.text)
+                self._unobserved.note_step(state, label.successor)
                 broken = closure[state] | self._broken(state, label.successor)
                 if _add(closure, label.successor, broken):
                     todo.append(label.successor)
@@ -448,9 +593,21 @@ class Driver:
         if label.kind in UNOBSERVED_KINDS:
             return
         other: dict[str, Any] = {"message": label.message} if label.message else {}
+        if self._mailbox is not None:
+            other["step"] = len(self._events)
         kind: Any = "recv" if label.sender else "internal"
         fields: dict[str, Any] = {"peer": label.sender or None, "action": label.rule, "other": other}
         self._add_event(Event(label.node, 0, kind, arguments=label.recorded_arguments, **fields))
+
+    def _record_sends(self, sent: Iterable[DescribedMessage]) -> None:
+        """Record messages as a part of the latest step, if their sender has taken it."""
+        step = next((event for event in reversed(self._events) if event.action), None)
+        for message in sent:
+            sender, receiver = (self.runs.system.process_name(*end) for end in message.ends)
+            other: dict[str, Any] = {"message": message.kind}
+            if step is not None and step.node == sender:
+                other["step"] = step.other["step"]
+            self._add_event(Event(sender, 0, "send", peer=receiver, arguments=message.fields, other=other))
 
     def _history(self) -> str:
         """Format the executed steps as a numbered list, with the refused calls between them."""
@@ -460,7 +617,8 @@ class Driver:
             if event.action:
                 number += 1
                 arguments = f" ({_shown(event.arguments)})" if event.arguments else ""
-                lines.append(f"  {number}  {event.node} {event.action}{arguments}")
+                sender = f" from {event.peer}" if event.peer else ""
+                lines.append(f"  {number}  {event.node} {event.action}{arguments}{sender}")
             lines += self._refusals_after(position)
         return "\n".join(("\nafter", *lines)) if lines else ""
 
@@ -558,7 +716,7 @@ def drive(
     save_to: str | Path | None = None,
     rotate_refusals: int | None = None,
 ) -> Trace:
-    """Execute one run of a spec on an implementation, and compare their states after each step.
+    """Execute one run of a spec on an implementation, and compare their states and messages after each step.
 
     Args:
         adapter: the adapter of a fresh implementation. It is stopped at the end. Its methods may be `async def`.
@@ -583,31 +741,39 @@ def drive(
     Raises:
         AssertionError: the spec does not allow an observation or has no run with these steps, a property is
             violated, or a step fails in the spec.
-        AnotherWay: a step is not enabled, or a counterexample to an invariant or step property was not reproduced,
-            because spontaneous steps took a different path. The error for steps that no run of the spec takes is
-            both an `AnotherWay` and an `AssertionError`.
+        AnotherWay: a step is not enabled, or a counterexample to an invariant, step property or `assert` was not
+            reproduced, because spontaneous steps took a different path. The error for steps that no run of the
+            spec takes is both an `AnotherWay` and an `AssertionError`.
         WrongAdapter: the adapter does not match the spec, its `observe` never reports a variable, or no run can try an
             entry of its `refuses`.
     """
     __tracebackhide__ = True
     runs = _runs(str(spec), contents_with_references(Path(spec)), check, tuple(setting_texts(settings).items()))
     roles = roles_of(runs.system, adapter, None if spontaneous is None else list(spontaneous), list(left_out))
-    labels = runs.labels_of(steps) if isinstance(steps, Counterexample) else list(steps)
+    labels = [upgrade_label(text) for text in (runs.labels_of(steps) if isinstance(steps, Counterexample) else steps)]
     ends_in_failure = isinstance(steps, Counterexample) and any(step.failure for step in steps.steps)
+    ends_in_assertion = isinstance(steps, Counterexample) and steps.property == ASSERTION
+    if ends_in_assertion:
+        runs = with_monitored_assertions(runs)
     loop = AdapterLoop(lambda: adapter)
     try:
-        driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to, rotation=rotate_refusals)
+        driver = Driver(
+            runs, adapter, roles, loop, settled=settled, save_to=save_to, rotation=rotate_refusals, steps=labels
+        )
         driver.require_properties()
         skipped: Counter[str] = Counter()
-        for number, text in enumerate(map(upgrade_label, labels), 1):
+        for number, text in enumerate(labels, 1):
             if ends_in_failure and number == len(labels) and driver.do_failing(text):
                 break
-            label = next((label for label in driver.enabled() if is_same_label(label.text, text)), None)
+            named = [label for label in driver.enabled() if is_same_label(label.text, text)]
+            label = fitting_label(runs, roles, named, labels[number:])
+            if label is None and ends_in_assertion and number == len(labels):
+                label = next((label for label in driver.enabled() if completes(label.text, text)), None)
             if label is None:
                 if is_spontaneous(runs, roles, text):
                     skipped[text] += 1
                     continue
-                texts = [upgrade_label(step) for step in labels[: len(labels) - ends_in_failure]]
+                texts = labels[: len(labels) - ends_in_failure]
                 require_run_of_spec(runs, roles, texts, settled=settled, strict=strict)
                 if not driver.has_compared:  # Generated tests would be skipped.
                     raise nothing_observed(runs)
@@ -619,7 +785,7 @@ def drive(
         # The implementation may take another path than the listed spontaneous steps, but the spec must have them.
         are_seen = all(times == 1 and is_among(text, driver.spontaneous_labels) for text, times in skipped.items())
         if not (are_seen or isinstance(steps, Counterexample)):
-            require_run_of_spec(runs, roles, [upgrade_label(step) for step in labels], settled=settled, strict=strict)
+            require_run_of_spec(runs, roles, labels, settled=settled, strict=strict)
         if isinstance(steps, Counterexample) and steps.property in runs.properties:
             raise AnotherWay(
                 f"the replay did not violate `{steps.property}`: pass the same `check` and `settings`, "
@@ -627,7 +793,7 @@ def drive(
             )
         if not ends_in_failure:
             driver.require_no_failing_step()
-        driver.refusals.report_untried()
+        driver.report_untested()
         return driver.trace
     finally:
         loop.stop()
@@ -642,7 +808,7 @@ def _runs(path: str, _text: bytes, check: str | None, settings: tuple[tuple[str,
 def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str, Any], history: str) -> str:
     """Explain why no spec state matches the observation, as `dscheck verify` would."""
     protocol = runs.system.protocol
-    if not trace.events:
+    if all(event.kind == "send" for event in trace.events):  # These are the messages of `on start`.
         differences = runs.describe_differences(runs.observed(values), runs.initial()) or _shown(values)
         return _unreproduced(f"{protocol} has no initial state that matches the implementation: {differences}")
     rejection = _rejection(runs, trace, roles, invariants=False)
@@ -661,6 +827,18 @@ def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) 
     hidden = sorted(roles.spontaneous)
     finding = conforms(trace, runs.system, steps=runs.steps, hidden=hidden, invariants=invariants)
     return without_details(finding.reason) if finding.outcome is TraceOutcome.REJECTED else None
+
+
+def _table(rows: Mapping[str, str]) -> str:
+    return "\n".join(f"  {name:<8}  {text}" for name, text in rows.items() if text)
+
+
+def _delivered(label: Label) -> EvaluatedNote:
+    return next(note for note in label.transition.notes if note.note.kind in _DELIVERY_KINDS)
+
+
+def _received(label: Label) -> list[object]:
+    return [(note.message, ends_of(note)) for note in label.transition.notes if note.note.kind in _DELIVERY_KINDS]
 
 
 def _can_be_driven(label: Label, names: Iterable[str]) -> bool:

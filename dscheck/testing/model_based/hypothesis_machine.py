@@ -48,7 +48,9 @@ def machine_for(
     - one method per driven step, such as `request(client)` or `on_Grant(client, sender)`;
     - `observe()`, which returns values of spec variables by name, such as `{"Client[1].mode": "inside"}`;
     - optionally `stop()`, which releases resources;
-    - optionally `refuses`, such as `{"buy": SoldOut, "cancel": None}`: what actions raise if their `when` is false.
+    - optionally `refuses`, such as `{"buy": SoldOut, "cancel": None}`: what actions raise if their `when` is false;
+    - optionally `describe(data)`, a list `sent` and `deliver(process, sender, data)`, in place of the `on_X` methods.
+      dscheck then keeps the messages in flight, and compares those of each step with the spec.
 
     A step method receives the process name, which has `process` and `number` attributes, and the step's
     parameters as keyword arguments. After each step, the observation must match a spec state, and the invariants
@@ -60,7 +62,7 @@ def machine_for(
         check: the check whose settings apply; None uses the declared defaults.
         settings: overrides whose names contain a dot, such as `{"network.loss": 1}`.
         spontaneous: steps that the implementation takes on its own, such as `on Grant`. None selects the
-            deliveries and timeouts for which the adapter has no method.
+            deliveries and timeouts for which the adapter has no method, unless it has `describe`.
         left_out: steps that never happen.
         settled: whether `observe()` waits until no spontaneous step is enabled. If false, it may see any
             intermediate state.
@@ -112,7 +114,7 @@ class _Machine(RuleBasedStateMachine):
             )
         if driver.loop.current_error() is None:
             self._report_disabled_rules(driver)
-            driver.refusals.report_untried()
+            driver.report_untested()
 
     def _report_disabled_rules(self, driver: Driver) -> None:
         """Fail if the spec shows that no example can execute a driven step. Warn if that is only likely."""

@@ -14,7 +14,9 @@ from types import UnionType
 from typing import Any, Union, get_args, get_origin
 
 from dscheck.base.signatures import signature_of
+from dscheck.model_checking.model.domains import Message
 from dscheck.model_checking.model.layout import State
+from dscheck.model_checking.model.system import HANDLER_KINDS, Rule
 from dscheck.test_generation.forbidden_calls import MAX_CALLS, forbidden_calls, guarded_rules, varying_parameters
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions, retract_assumption
@@ -116,17 +118,25 @@ class Refusals:
         if action in guarded:
             return
         system = self._runs.system
+        is_handler = any(rule.name == action and rule.kind in HANDLER_KINDS for rule in system.rules)
+        if action in self._roles.driven and is_handler:
+            raise WrongAdapter(
+                f"`refuses` lists `{action}`, which has no `when`, so no delivery is early. "
+                "Take it out: an `if` in its body is tested anyway"
+            )
         if action in self._roles.driven and any(rule.name == action and rule.kind == "action" for rule in system.rules):
             raise WrongAdapter(
                 f"`refuses` lists `{action}`, which has no `when`, so no call of it is forbidden. "
                 f"Neither a `require` nor a parameter's set counts: {_FIXED_SET}"
             )
         raise WrongAdapter(
-            f"`refuses` lists `{action}`, which is not a driven action of {system.protocol}; "
+            f"`refuses` lists `{action}`, which is not a driven action or handler of {system.protocol}; "
             f"those with a `when` are: {_quoted(guarded) or 'none'}"
         )
 
     def _require_defaults(self, action: str) -> None:
+        if self._roles.is_delivered(action):
+            return
         name = self._roles.driven[action]
         try:
             method = signature_of(getattr(self._adapter, name))
@@ -134,6 +144,8 @@ class Refusals:
             return
         for _, rule in guarded_rules(self._runs.system, action):
             process, *parameters = (parameter.name for parameter in rule.parameters)
+            if rule.kind in HANDLER_KINDS:
+                parameters = _handler_arguments(rule)
             try:
                 method.bind(process, **dict.fromkeys(parameters))
             except TypeError as error:
@@ -141,6 +153,15 @@ class Refusals:
                     f"`{name}` of {type(self._adapter).__name__} cannot take a forbidden call ({error}). That has the "
                     "action's parameters, but no value of a `choose`: give those arguments a default"
                 ) from None
+
+
+def _handler_arguments(rule: Rule) -> list[str]:
+    """Return the keyword arguments of `on_X` for an early delivery."""
+    if rule.kind == "quorum":
+        return ["heard", *(name for name, _ in rule.common_fields)]
+    messages = rule.parameters[-1].domain
+    assert isinstance(messages, Message)
+    return ["sender", *(name for name, _ in messages.kind(rule.about).declared_fields)]
 
 
 def _declared(adapter: Any, roles: Roles) -> Mapping[str, Any]:

@@ -93,7 +93,8 @@ def test_a_counterexample_is_replayed_after_its_scenario(spec):
 def test_the_failing_step_of_a_counterexample_is_executed(spec):
     spec.write_text(SPEC.replace("n += 1", "assert n < 1\n        n += 1"))
     counter = Counter()
-    dscheck.drive(counter, spec, dscheck.assert_violates(spec, "assertion"))
+    with pytest.raises(dscheck.PropertyBroken):
+        dscheck.drive(counter, spec, dscheck.assert_violates(spec, "assertion"))
     assert counter.n == 2
 
 

@@ -29,8 +29,8 @@ def blocks(page, kind):
 )
 def test_python_on_the_pages_runs(pytester, page, number, monkeypatch):
     text = blocks(page, "python")[number]
-    if "class ShopAdapter" in text:
-        code = (EXAMPLES / "shop_adapter.py").read_text("utf-8")
+    if adapter := re.match(r"class (\w+)Adapter", text):
+        code = (EXAMPLES / f"{adapter[1].lower()}_adapter.py").read_text("utf-8")
         assert all(part.strip() in code for part in text.split("\n\n"))
         return
     for name in ("specs", "traces"):

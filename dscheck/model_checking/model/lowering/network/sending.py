@@ -47,7 +47,7 @@ from dscheck.model_checking.model.range_checks import fit
 
 BOTH = Literal(frozenset((False, True)), domains.Set(BOOL))
 ONE = Literal(1, Int(1, 1))
-_LOSS = "lost!"  # Starts the name of the choice to lose a persistent message.
+LOSS_CHOICE = "lost!"  # Starts the name of the choice to lose a persistent message.
 
 
 def channels(lowering: Lowering) -> tuple[tuple[str, str], ...]:
@@ -248,7 +248,7 @@ def _perhaps_lost(
     lowering: Lowering, scope: LoweringScope, arrives: Effects, dropped: Effects, *, torn: bool
 ) -> Effects:
     """Add the choice of losing a persistent message, which can happen only when it is sent."""
-    _, name = scope.bind_statement(_LOSS, BOOL)
+    _, name = scope.bind_statement(LOSS_CHOICE, BOOL)
     possible = conjunction(is_left(lowering, "losses left"), faults_left(lowering))
     if torn and (total := lowering.configuration.total) and not lowering.link_format_1:
         # The crash that ends the step needs a unit of the total budget too.
@@ -263,7 +263,7 @@ def without_losses(effects: Effects) -> Effects:
 
     def arriving(effect: Effect) -> Effects | None:
         match effect:
-            case Choose(name, _, (If(_, _, arrives),)) if name.startswith(_LOSS):
+            case Choose(name, _, (If(_, _, arrives),)) if name.startswith(LOSS_CHOICE):
                 return arrives
         return None
 

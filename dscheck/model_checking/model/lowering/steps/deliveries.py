@@ -44,7 +44,7 @@ from dscheck.model_checking.model.lowering.steps.rules import (
 )
 from dscheck.model_checking.model.lowering.values.calls import cut_variable, is_linked
 from dscheck.model_checking.model.lowering.values.expressions import lower_condition
-from dscheck.model_checking.model.system import TALLY, EffectTest, Parameter, Rule
+from dscheck.model_checking.model.system import TALLY, EffectTest, Parameter, Rule, WrittenGuard
 
 
 def delivery_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> Iterator[ProcessStep]:
@@ -263,6 +263,7 @@ def _delivery(
         *receive_knowledge(lowering, *pair, own, message, len(fields)),
     )
     accepts = (lowering.is_up(info.name, own), is_linked(lowering, sender, own), is_kind(message, kind))
+    is_running = conjunction(lowering.is_honest(own), *accepts)
     head = Rule(
         f"on {kind}",
         "arrival",
@@ -275,6 +276,7 @@ def _delivery(
         about=kind,
         sender_name=handler.sender.name if handler.sender else "",
         field_names=tuple(parameter.name for parameter in handler.parameters),
+        when=None if handler.when is None else WrittenGuard(when, is_running, handler.when.span),
     )
     return handler_steps(lowering, head, when, body, scope.notes.sends)
 

@@ -68,7 +68,7 @@ from dscheck.model_checking.model.lowering.steps.signatures import needs_signatu
 from dscheck.model_checking.model.lowering.values.calls import cut_variable, is_linked
 from dscheck.model_checking.model.lowering.values.expressions import lower_condition, lower_expression
 from dscheck.model_checking.model.range_checks import fit
-from dscheck.model_checking.model.system import Parameter, QuorumGuard, Rule
+from dscheck.model_checking.model.system import Parameter, QuorumGuard, Rule, WrittenGuard
 
 MAX_SENDERS = 12
 """The limit for a quorum that binds its senders, because every subset is enumerated."""
@@ -284,12 +284,13 @@ class Quorum:
         lowering = self.lowering
         handler = self.handler
         process = self.info.name
+        is_running = conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own))
         head = Rule(
             f"on {self.kind}",
             "quorum",
             process,
             tuple(self.parameters),
-            conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own)),
+            is_running,
             first,
             handler.fairness,
             span=handler.span,
@@ -299,6 +300,7 @@ class Quorum:
             sender_name=handler.sender.name if handler.sender else "",
             field_names=tuple(parameter.name for parameter in handler.parameters),
             common_fields=tuple((value.name, at) for at, value in self.shared.items()),
+            when=None if handler.when is None else WrittenGuard(self.head.when, is_running, handler.when.span),
         )
         for step in handler_steps(lowering, head, self.when, self.bodies, self.scope.notes.sends):
             yield step if self.fails == FALSE else self._reporting_threshold(step, self.bodies[0])
