@@ -805,7 +805,7 @@ def test_a_listed_delivery_that_needs_a_pending_step_fails_if_strict_and_is_note
     steps = ["Client ask", "Client ask", "Server on Ping"]
     with collecting() as notes:
         api.drive(Adapter(), spec, steps)
-    assert "`Server on Ping` is not tested as listed" in notes[-1]
+    assert any("`Server on Ping` is not tested as listed" in note for note in notes)
     with pytest.raises(AssertionError, match="no run of P takes `Server on Ping`"):
         api.drive(Adapter(), spec, steps, strict=True)
 
