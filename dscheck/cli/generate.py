@@ -6,6 +6,7 @@ from pathlib import Path
 import click
 
 from dscheck.base.diagnostics import UserError
+from dscheck.base.source import SourceFile
 from dscheck.base.wording import counted
 from dscheck.cli.check_runner import SET_OPTION, single_option, with_options
 from dscheck.cli.console import reading, write_stderr
@@ -16,17 +17,15 @@ from dscheck.host.files import path_relative_to
 from dscheck.host.terminal import dscheck_command
 from dscheck.model_checking.model.system import SPONTANEOUS_KINDS
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
-from dscheck.test_generation.covering import (
-    MAX_STATES,
-    WALK_STEPS,
-    Covering,
-    TooLarge,
-    cover_actions,
-    cover_transitions,
-)
+from dscheck.test_generation.covering import MAX_STATES, WALK_PREFIX, Covering, cover_actions, cover_transitions
+from dscheck.test_generation.graph import TooLarge
 from dscheck.test_generation.labelled import SpecRuns
 from dscheck.test_generation.pytest_text import tests_as_text
+from dscheck.test_generation.situation_runs import MAX_RUNS
+from dscheck.test_generation.walks import WALK_STEPS
 
+_WALKS = 30
+_MAX_CONDITIONS = 10  # that get a note of their own
 _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-out"
 
 
@@ -38,12 +37,13 @@ _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-o
         type=click.Choice(["actions", "transitions"]),
         default="actions",
         show_default=True,
-        help="Cover each action, handler and timeout at least once, or cover every transition.",
+        help="Cover each action, handler and timeout with every outcome of its conditions, or cover every transition.",
     ),
     click.option(
         "--walks",
         type=click.IntRange(min=0),
-        default=0,
+        default=_WALKS,
+        show_default=True,
         metavar="N",
         help=f"Add up to N seeded random walks of at most {WALK_STEPS} driven steps.",
     ),
@@ -66,7 +66,7 @@ _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-o
         default=MAX_STATES,
         show_default=True,
         metavar="N",
-        help="Explore N states exhaustively. Beyond that, cover actions by random walks, and refuse transitions.",
+        help="Explore N states exhaustively. Beyond that, find situations by random walks, and refuse transitions.",
     ),
     output_option("Write the tests to FILE."),
 )
@@ -81,12 +81,12 @@ def generate(
     max_states: int,
     output: str | None,
 ) -> int:
-    """Generate pytest cases that cover every action of a spec, or every transition of a small one.
+    """Generate pytest cases that cover the situations of a spec's steps, or every transition of a small spec.
 
     \b
     Examples:
       dscheck examples centralized_lock
-      dscheck generate centralized_lock.dsc --settled --walks 30 -o test_lock.py
+      dscheck generate centralized_lock.dsc --settled -o test_lock.py
       dscheck generate centralized_lock.dsc --cover transitions
 
     Each test replays one run on your implementation through the `dscheck_adapter` fixture, and compares its state with
@@ -128,8 +128,8 @@ def generate(
         write_output(text, target)
     if target is not None:
         write_stderr(f"{_summary(coverage, cover)}; written to {output}")
-    if cover == "actions":
-        write_stderr(_transitions_taken(coverage, walks))
+    for note in _coverage_notes(coverage, runs.system.source):
+        write_stderr(f"note: {note}")
     if coverage.several:
         write_stderr("note: the spec has several initial states, and only those that the adapter starts in are tested")
     for name in coverage.failing:
@@ -153,20 +153,31 @@ def _unsettled_text(coverage: Covering) -> str:
 
 
 def _summary(coverage: Covering, cover: str) -> str:
-    steps = sum(len(case.steps) for case in coverage.cases)
-    what = counted(coverage.edges, "transition") if cover == "transitions" else "every action"
-    runs = f"{counted(len(coverage.cases), 'run')} with {counted(steps, 'step')}"
-    if not coverage.complete or coverage.unsettled:
-        return f"{runs} for {'some actions' if coverage.unreachable else what}, from a partial search"
-    return f"{runs} for {what} of {counted(coverage.states, 'state')}"
+    walks = sum(case.name.startswith(WALK_PREFIX) for case in coverage.cases)
+    what = (
+        counted(coverage.edges, "transition") if cover == "transitions" else counted(coverage.situations, "situation")
+    )
+    text = f"{counted(len(coverage.cases) - walks, 'run')} for {what}"
+    if walks:
+        text += f", and {counted(walks, 'walk')}"
+    is_partial = not coverage.complete or coverage.unsettled
+    return f"{text}, from {'a partial search' if is_partial else counted(coverage.states, 'state')}"
 
 
-def _transitions_taken(coverage: Covering, walks: int) -> str:
-    bound = "" if coverage.complete else "at least "
-    text = f"the runs cover {coverage.taken:,} of {bound}{counted(coverage.edges, 'transition')}"
-    if walks or (coverage.complete and coverage.taken == coverage.edges):
-        return text
-    return f"{text}; add longer runs with --walks 30"
+def _coverage_notes(coverage: Covering, source: SourceFile) -> Iterator[str]:
+    """Yield what the tests cannot notice."""
+    for span, truth in coverage.unvaried[:_MAX_CONDITIONS]:
+        never = "false" if truth else "true"
+        place = f"{source.path}:{source.line_of(span)}"
+        yield f"in no run is `{source.words(span)}` {never} ({place}); larger constants may change that"
+    if further := coverage.unvaried[_MAX_CONDITIONS:]:
+        lines = ", ".join(map(str, dict.fromkeys(source.line_of(span) for span, _ in further)))
+        yield f"nor does any run vary {counted(len(further), 'further condition')}, in line {lines}"
+    if coverage.omitted:
+        yield (
+            f"the limit of {MAX_RUNS} runs leaves out {counted(coverage.omitted, 'situation')}; "
+            "to cover more, generate further files with other steps in --left-out"
+        )
 
 
 def _options(
@@ -197,7 +208,7 @@ def _command(
     walks: int,
 ) -> str:
     words = [] if cover == "actions" else ["--cover", cover]
-    words += ["--walks", str(walks)] if walks else []
+    words += [] if walks == _WALKS else ["--walks", str(walks)]
     words += [] if check is None else ["--check", check]
     for name, value in constants.items():
         words += ["--set", f"{name}={value}"]

@@ -6,10 +6,11 @@ Describing a transition costs far more than finding it, and generated cases take
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from dscheck.model_checking.engines.recordable_steps import Steps
+from dscheck.model_checking.engines.recordable_steps import Actor, Steps
 from dscheck.model_checking.explanations.descriptions import describe_step
 from dscheck.model_checking.model.domains import Value
 from dscheck.model_checking.model.layout import State, layout_of
+from dscheck.model_checking.semantics.step import Transition
 
 
 class Move(NamedTuple):
@@ -22,6 +23,11 @@ class Move(NamedTuple):
 
     rule: int
     log: Value
+
+    @property
+    def parameters(self) -> tuple[Value, ...]:
+        """The values of the rule's parameters."""
+        return tuple(self.log[0][1:])
 
 
 class Moves:
@@ -44,18 +50,30 @@ class Moves:
     def of(self, state: State, rules: frozenset[int]) -> Iterator[tuple[Move, State]]:
         """Yield the moves of some rules that do not fail, each with its successor, in a deterministic order."""
         for actor in self._steps.actors:
-            self.work += len(rules)
-            for rule, (_, logged, _, _) in self._steps.edges(actor, state, rules):
-                self.work += 1
-                if logged is None:
-                    self.failing[self._steps.system.rules[rule].name] = None
-                else:
-                    yield Move(rule, logged[self._width]), logged[: self._width]
+            yield from self.by(actor, state, rules)
+
+    def by(self, actor: Actor, state: State, rules: frozenset[int]) -> Iterator[tuple[Move, State]]:
+        """Yield those of one actor."""
+        self.work += len(rules)
+        for rule, (_, logged, _, _) in self._steps.edges(actor, state, rules):
+            self.work += 1
+            if logged is None:
+                self.failing[self._steps.system.rules[rule].name] = None
+            else:
+                yield Move(rule, logged[self._width]), logged[: self._width]
+
+    def actor(self, move: Move) -> Actor:
+        """Return the process that makes a move, or None for the network."""
+        process = self._steps.system.rules[move.rule].process
+        return None if process is None else (process, move.log[0][1])
+
+    def transition(self, state: State, move: Move) -> Transition:
+        """Return the parameters, choices and messages of a move. The successor is not computed."""
+        return self._steps.decoded(move.rule, (move.rule, (*state, move.log), None, None))
 
     def label(self, state: State, move: Move) -> str:
         """Return the label of a move. Of the state, it shows only which senders are Byzantine."""
         key = move, tuple(state[slot] for slot in self._honest)
         if key not in self._labels:
-            transition = self._steps.decoded(move.rule, (move.rule, (*state, move.log), None, None))
-            self._labels[key] = describe_step(self._steps.system, state, transition).label
+            self._labels[key] = describe_step(self._steps.system, state, self.transition(state, move)).label
         return self._labels[key]

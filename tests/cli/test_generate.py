@@ -20,7 +20,7 @@ def written(capsys, *arguments):
 
 
 def test_generated_file_is_python_and_contains_the_runs(capsys):
-    text = written(capsys, LOCK, "--check", "two")
+    text = written(capsys, LOCK, "--check", "two", "--left-out", "tell")
     found: dict = {"__file__": "/tmp/test_lock.py"}
     exec(compile(text, "test_lock.py", "exec"), found)
     assert found["RUNS"]["on_release"][:2] == ["Client[0] request", "Server on Request from Client[0]"]
@@ -45,7 +45,7 @@ def test_the_file_records_the_generating_command(tmp_path, capsys, monkeypatch):
         "tests/test_x.py",
     ]
     assert run(["generate", *command]) == 0
-    assert capsys.readouterr().err.startswith("4 runs with ")
+    assert capsys.readouterr().err.startswith("4 runs for 12 transitions")
     text = (tmp_path / "tests" / "test_x.py").read_text()
     assert f"    dscheck generate {' '.join(command)}\n" in text
     assert 'SPEC = Path(__file__).parent / "../lock.dsc"' in text

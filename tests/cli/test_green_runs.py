@@ -738,8 +738,8 @@ def test_a_settled_case_fails_if_the_spec_and_the_implementation_stop_sending_a_
             return {"Client.asked": self.asked} | ({"Server.got": self.sends} if self.asked else {})
 
     generated = {"__file__": "test_ping.py"}
-    exec(dscheck("generate", write("ping.dsc", text), "--settled", "--cover", cover)[1], generated)
-    (steps,) = generated["RUNS"].values()
+    exec(dscheck("generate", write("ping.dsc", text), "--settled", "--cover", cover, "--walks", "0")[1], generated)
+    steps = max(generated["RUNS"].values(), key=len)
     generated["test_run"](Adapter(sends=True), steps)
     write("ping.dsc", text.replace("if true", "if false"))
     with pytest.raises(AssertionError, match="no run of P takes `Server on Ping"):
@@ -778,7 +778,7 @@ def test_a_settled_case_fails_if_the_spec_loses_one_of_several_deliveries(dschec
         return write("ping.dsc", BROADCAST.replace("FIRST", first).replace("SECOND", second))
 
     generated = {"__file__": "test_ping.py"}
-    exec(dscheck("generate", spec(*before), "--settled", "--cover", cover)[1], generated)
+    exec(dscheck("generate", spec(*before), "--settled", "--cover", cover, "--walks", "0")[1], generated)
     (steps,) = generated["RUNS"].values()
     generated["test_run"](Adapter(), steps)
     spec(*after)

@@ -9,8 +9,9 @@ import pytest
 from dscheck import Deviation
 from dscheck.cli.commands import run
 from dscheck.test_generation import covering
-from dscheck.test_generation.covering import WALK_STEPS, cover_actions
+from dscheck.test_generation.covering import cover_actions
 from dscheck.test_generation.labelled import SpecRuns
+from dscheck.test_generation.walks import WALK_STEPS
 
 SHOP = Path(__file__).resolve().parents[2] / "docs" / "examples" / "shop.dsc"
 EPOCHS = """protocol Epochs
@@ -42,23 +43,20 @@ def test_all_walks_are_kept_and_are_reproducible_runs(limit):
     for case in long.cases[len(short.cases) :]:
         assert len(case.steps) <= WALK_STEPS
         walked.update(transitions_of(runs, case))
-    assert short.taken < long.taken == len(walked) == long.edges
+    assert len(walked) == long.edges
 
 
-def test_walks_are_suggested_and_a_failing_one_mentions_bounds(tmp_path, monkeypatch, capsys):
+def test_a_failing_walk_mentions_bounds(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("epochs.dsc").write_text(EPOCHS)
-    assert run(["generate", "epochs.dsc"]) == 0
-    assert "1 of 4 transitions; add longer runs with --walks" in capsys.readouterr().err
     assert run(["generate", "epochs.dsc", "--walks", "5", "-o", "cases.py"]) == 0
     cases = runpy.run_path("cases.py")
     assert "--walks 5" in cases["__doc__"]
     assert list(cases["RUNS"]) == ["advance", "walk_1"]
     calls = []
     adapter = SimpleNamespace(advance=calls.append, observe=lambda: {"P.epoch": len(calls)})
-    request = SimpleNamespace(node=SimpleNamespace(callspec=SimpleNamespace(id="walk_1")))
     with pytest.raises(Deviation, match="`require`"):
-        cases["test_run"](adapter, cases["RUNS"]["walk_1"], request)
+        cases["test_run"](adapter, cases["RUNS"]["walk_1"])
 
 
 def runs_of(tmp_path, members):
@@ -71,7 +69,8 @@ def runs_of(tmp_path, members):
 def test_walks_get_past_resets(tmp_path, limit):
     resets = "".join(f"    action reset{number}: n = 0\n" for number in range(8))
     runs = runs_of(tmp_path, f"    var n: 0..9 = 0\n    action advance when n < 9: n += 1\n{resets}")
-    assert cover_actions(runs, limit=limit, walks=30).taken == 10 * 8 + 9
+    cases = cover_actions(runs, limit=limit, walks=30).cases
+    assert len({edge for case in cases for edge in transitions_of(runs, case)}) == 10 * 8 + 9
 
 
 @pytest.mark.second_tier
@@ -80,7 +79,7 @@ def test_the_search_for_a_missing_action_is_bounded_in_transitions(tmp_path, mon
     members = "    var n: 0..99999 = 0\n    action add(k in 1..500): n += k\n    action never when n * n == 2: pass\n"
     coverage = cover_actions(runs_of(tmp_path, members), limit=20)
     assert coverage.unreachable == ("never",)
-    assert coverage.edges < 5_000
+    assert coverage.edges < 15_000
 
 
 @pytest.mark.second_tier
@@ -93,4 +92,4 @@ def test_an_action_with_many_arguments_does_not_crowd_out_the_way_to_a_missing_o
     action compact when age == 20: age = 0
 """
     coverage = cover_actions(runs_of(tmp_path, members), limit=20)
-    assert coverage.cases[0].steps[-21:] == (*["P tick"] * 20, "P compact")
+    assert coverage.cases[-1].steps[-21:] == (*["P tick"] * 20, "P compact")

@@ -104,6 +104,7 @@ class Steps:
         self._tags: list[Logged | Effect | Multicast] = []
         self._width = len(layout_of(system).slots)
         self._stepper = cache(self._compiled)
+        self._steppers = cache(self._steppers_of)
 
     def of(self, actor: Actor, state: State, rules: frozenset[int] | None = None) -> list[Transition]:
         """Return the enabled transitions of an actor in a deterministic order, optionally only for some rules."""
@@ -111,12 +112,19 @@ class Steps:
 
     def edges(self, actor: Actor, state: State, rules: frozenset[int] | None = None) -> Iterator[tuple[int, Edge]]:
         """Yield the rule index and the undecoded edge of each transition that `of` would return."""
-        process, known = (None, {}) if actor is None else (actor[0], {0: frozenset((actor[1],))})
-        for index, rule in enumerate(self.system.rules):
-            is_selected = rules is None or index in rules
-            if rule.process == process and is_selected:
-                for edge in self._edges(index, state, known):
-                    yield index, edge
+        process, known = (None, ()) if actor is None else (actor[0], (frozenset((actor[1],)),))
+        extended = (*state, (), *known)
+        for index, stepper in self._steppers(process, rules):
+            for edge in stepper.edges(extended):
+                yield index, edge
+
+    def _steppers_of(self, process: str | None, rules: frozenset[int] | None) -> list[tuple[int, GeneratedStepper]]:
+        """Return the compiled rules of a process set, in which `self` is known, or those of the network."""
+        return [
+            (index, self._stepper(index, () if process is None else (0,)))
+            for index, rule in enumerate(self.system.rules)
+            if rule.process == process and (rules is None or index in rules)
+        ]
 
     def of_rule(self, rule: int, state: State, known: Mapping[int, frozenset[Value]]) -> Iterator[Transition]:
         """Yield the transitions of one rule, with some parameters restricted to given values.

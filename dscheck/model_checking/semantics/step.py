@@ -305,10 +305,10 @@ def rule_transitions(
 
 
 def parameter_bindings(
-    system: System, rule: Rule, state: State
+    system: System, rule: Rule, state: State, given: tuple[Value, ...] = ()
 ) -> Iterator[tuple[tuple[Binding, ...], EvaluationScope]]:
-    """Yield all values of a rule's parameters, whatever its guard says, each with the scope that binds them."""
-    for bindings, scope, failed in _bindings(rule.parameters, scope_of(system, state), (), ()):
+    """Yield all values of a rule's parameters that begin with `given`, whatever its guard says, each with its scope."""
+    for bindings, scope, failed in _bindings(rule.parameters, scope_of(system, state), (), given):
         if failed is None:
             yield bindings, scope
 

@@ -103,7 +103,7 @@ def test_actions_beyond_the_state_limit_are_covered(spec):
     spec.write_text(SPEC.replace("n < 3", "n < 99"))
     coverage = cover_actions(SpecRuns.of(str(spec)), limit=5)
     assert not coverage.complete
-    assert {rule for case in coverage.cases for rule in case.covers} == {"add", "clear", "finish"}
+    assert {step.split()[1] for case in coverage.cases for step in case.steps} == {"add", "clear", "finish"}
     for case in coverage.cases:
         dscheck.drive(Counter(), spec, case.steps)
 

@@ -1,7 +1,6 @@
 """A refused call can erase the state that the next one needs to show its bug, so their order varies."""
 
 from itertools import permutations
-from types import SimpleNamespace
 
 import pytest
 
@@ -97,7 +96,7 @@ def test_rotation_is_off_by_default_because_a_further_refusal_can_hide_a_bug(spe
 
 def test_a_generated_file_without_walks_rotates_too(spec):
     lease = Lease()
-    generated(spec)["test_run"](lease, ["P take", "P expire"])
+    generated(spec, "--walks", "0")["test_run"](lease, ["P take", "P expire"])
     assert lease.refused == ["release", "renew", "take", "renew", "release"]
 
 
@@ -109,9 +108,8 @@ def test_walks_find_a_stale_renewal_in_any_declared_order(spec, text, order):
     cases = generated(spec, "--walks", "10")
 
     def run_cases(has_bug):
-        for name, steps in cases["RUNS"].items():
-            request = SimpleNamespace(node=SimpleNamespace(callspec=SimpleNamespace(id=name)))
-            cases["test_run"](Lease(order, has_bug=has_bug), steps, request)
+        for steps in cases["RUNS"].values():
+            cases["test_run"](Lease(order, has_bug=has_bug), steps)
 
     run_cases(has_bug=False)
     with pytest.raises(Deviation, match="`P renew`"):
