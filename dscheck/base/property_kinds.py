@@ -105,8 +105,8 @@ _NO_ADDED_RUNS = _ALL.difference(PROVING_REDUCTIONS)
 # Merging zones redirects an edge to a larger zone, and so creates paths and cycles that no run follows.
 # The run on ranks has the same counts, so a bound carries over, and `tight` is treated like a goal.
 _WHOLE_GRAPH = _ALL.difference(ZONE_REDUCTIONS)
-# Resetting dead variables is a bisimulation that keeps every fairness obligation. Omitting deliveries or interleavings
-# does not keep them, so `dead` and `order` apply only after `progress_proofs.py` has replaced the property.
+# Resetting dead variables is a bisimulation that keeps every fairness obligation. Omitting deliveries does not keep
+# them, so `dead` applies only after `progress_proofs.py` has replaced the property.
 # Removing the persistent messages that stay refused omits nothing, so `dead` does that wherever `values` is listed.
 _VALUES = frozenset({"values"})
 # The engine follows obligations and instances through the permutations, but not the state of an automaton.
@@ -114,8 +114,10 @@ _VALUES_AND_SYMMETRY = _VALUES | {"symmetry"}
 # The run on ranks is fair if the exact one is (see `lamport_ranks.py`), so what all fair runs satisfy carries over.
 # An added run may reach a goal that is out of reach, or change a probability.
 _RANKS = frozenset({"ranks"})
+# Partial-order reduction keeps a fair run for each that violates `P ~> Q`; see `fair_order.py`.
+_FAIR_RUNS = _VALUES_AND_SYMMETRY | _RANKS | {"order"}
 
-_TEMPORAL = Kind(Method.FAIR_CYCLES, Claim.LIVENESS, Depth.DEPTH_LIMIT, _VALUES_AND_SYMMETRY | _RANKS, is_exported=True)
+_TEMPORAL = Kind(Method.FAIR_CYCLES, Claim.LIVENESS, Depth.DEPTH_LIMIT, _FAIR_RUNS, is_exported=True)
 _DEADLOCK = Kind(Method.FINAL_STATES, Claim.SAFETY, Depth.EXPANDED, _ALL, is_exported=True)
 _QUANTITY = Kind(Method.PROBABILITIES, Claim.QUANTITY, Depth.NONE, _WHOLE_GRAPH - _RANKS - {"order"})
 

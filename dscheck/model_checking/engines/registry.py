@@ -152,7 +152,7 @@ def _search_in_python(request: Request) -> Exploration:
 
     queries = queries_of(request.system)
     if request.symmetry is not None and queries.progress:
-        raise Refused("only the native engine checks liveness under symmetry")
+        raise Refused("only the native engine checks liveness under this reduction")
     with guarded(request.remaining_limits()):
         stepper = stepper_of(engine_named(request.engine), request.system, queries.formulas)
     if request.symmetry is not None:

@@ -131,6 +131,7 @@ class Request:
         is_budget: whether the limit on states is the strategy's alone, which then decides how to continue.
         keeps_cut_level: whether the findings of the level that a budget cuts count, although they depend on timing.
         is_strict: whether a warning of vacuity would make the check unknown.
+        needs_shortest: whether a counterexample is worth a search with fewer reductions, which may find a shorter one.
         watch: a further limit, which is polled often, also during analyses. It may wait, or return a reason to stop.
         log: lists the search when it has ended; None if nobody reads that.
         work: decides when further threads join.
@@ -156,6 +157,7 @@ class Request:
     is_budget: bool = False
     keeps_cut_level: bool = False
     is_strict: bool = False
+    needs_shortest: bool = True
     watch: Watch | None = None
     log: SearchLog | None = None
     work: Work = field(default_factory=Work)

@@ -63,6 +63,8 @@ from dscheck.results.verdict import CheckResult, Outcome
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.probabilistic.native_recording import ChoiceRecorder
 
+_FOLLOW_UP_STOPPED = Notice("the main search had ended, but not the searches that test whether its result is vacuous")
+
 
 def run_check(
     checked: CheckedSpec,
@@ -176,6 +178,8 @@ def _check_or_advise(check: RunningCheck) -> CheckResult:
         result = replace(result, statistics=replace(result.statistics, seconds=time.monotonic() - check.start_time))
     if result.met is not None or end is SearchEnd.EXHAUSTED or check.options.verdicts_only:
         return result
+    if exploration is not None and _FOLLOW_UP_STOPPED in exploration.notes:  # The size was no obstacle.
+        return result
     return _after_unfinished_search(check, exploration, end, result)
 
 
@@ -252,24 +256,29 @@ def _misses_violation(check: RunningCheck, exploration: Exploration) -> bool:
 def _confirm_and_follow_up(check: RunningCheck, found: Exploration, *, is_refuted: bool) -> Exploration:
     """Confirm the runs of a search, and add the follow-up searches.
 
-    If a limit interrupts that, only the confirmed violations remain. With `is_refuted`, the caller has one too.
+    If Ctrl-C or a limit interrupts the follow-up searches, the outcomes of the search remain, but are no pass. If it
+    interrupts the confirmation, or a test of the assumptions behind those outcomes, only the confirmed violations
+    remain. With `is_refuted`, the caller has one too.
 
     Raises:
-        LimitReached: No violation was confirmed by then.
+        KeyboardInterrupt: Nothing remains.
     """
     confirmed = None
     search_again = check.for_purpose("in place of a run without real times").search_again
     try:
         confirmed = in_real_time(check, with_initial_tightness(check, found), search_again)
         return with_follow_up_searches(check, confirmed)
-    except LimitReached as limit:
-        if confirmed is not None and _misses_violation(check, confirmed) and not check.system.assumed:
-            return confirmed  # The follow-up searches could only have explained why the check is not met.
+    except KeyboardInterrupt as interrupt:
+        end = end_of(interrupt)
+        if confirmed is not None and not check.system.assumed:
+            if end is not SearchEnd.INTERRUPTED and _misses_violation(check, confirmed):
+                return confirmed  # The follow-up searches could only have explained why the check is not met.
+            return with_notes(replace(confirmed, end=end), _FOLLOW_UP_STOPPED)
         violations: Mapping[str, Violation] = {} if confirmed is None else confirmed.violations
         if not is_refuted and not any(map(check.stops_at(), violations)):
             raise
         outcomes = dict.fromkeys(found.outcomes, Outcome.UNKNOWN) | dict.fromkeys(violations, Outcome.VIOLATED)
-        return replace(found, end=limit.end, outcomes=outcomes, violations=violations, witnesses={})
+        return replace(found, end=end, outcomes=outcomes, violations=violations, witnesses={})
 
 
 def _compare_with_expectation(

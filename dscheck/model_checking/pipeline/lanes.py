@@ -92,5 +92,6 @@ def _search(check: RunningCheck, recorder: GraphRecorder | None) -> Exploration:
         recorder=recorder,
         is_strict=options.strict,
         lanes=check.lanes,
+        analysed=check.analysed,
         log=check.log,
     )

@@ -3,7 +3,7 @@
 import time
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
-from dataclasses import replace
+from dataclasses import field, replace
 
 from dscheck.base.limits import SearchEnd, guarded, with_headroom
 from dscheck.base.options import CheckOptions, Limits, SearchMode
@@ -12,6 +12,7 @@ from dscheck.base.record import record
 from dscheck.language.checked import CheckedSpec
 from dscheck.model_checking.engines.search_log import SearchLog
 from dscheck.model_checking.engines.strategy import explore_system
+from dscheck.model_checking.engines.strategy.pacing import Analysed
 from dscheck.model_checking.engines.strategy.two_lanes import TwoLanes
 from dscheck.model_checking.model.constraints import constrained
 from dscheck.model_checking.model.plans import Plan
@@ -35,6 +36,7 @@ class RunningCheck:
         log: Lists its searches for `--verbose`, or is None.
         lanes: The schedule of its searches and of guided search, if the former are the breadth-first lane.
         watch: A further limit of that lane, as for `Request.watch`.
+        analysed: The reductions of its main search, which its follow-up searches keep.
     """
 
     checked: CheckedSpec
@@ -49,6 +51,7 @@ class RunningCheck:
     log: SearchLog | None = None
     lanes: TwoLanes | None = None
     watch: Callable[[], SearchEnd | None] = lambda: None
+    analysed: Analysed = field(default_factory=Analysed)
 
     def remaining_limits(self) -> Limits:
         """Return the limits, less the time that the check has used."""
@@ -99,7 +102,7 @@ class RunningCheck:
             log=self.log,
         )
 
-    def follow_up(self, variant: System, goal: str | None = None) -> Exploration:
+    def follow_up(self, variant: System, goal: str | None = None, *, needs_shortest: bool = True) -> Exploration:
         """Search a variant of the system, completely or until the property `goal` is violated."""
         return explore_system(
             constrained(variant),
@@ -111,11 +114,14 @@ class RunningCheck:
             replace(self.options.native, checkpoint=None),
             self.options.reduce,
             log=self.log and self.log.about("follow-up" if goal is None else f"follow-up for {goal}"),
+            analysed=self.analysed,
+            is_follow_up=True,
+            needs_shortest=needs_shortest,
         )
 
     def inquire(self, variant: System, goal: str | None = None) -> Exploration:
-        """Like `follow_up`, for a search that only adds remarks. If it is interrupted, so is the whole check."""
-        result = self.follow_up(variant, goal)
+        """Like `follow_up`, for a search that only adds remarks and shows no run. Ctrl-C raises."""
+        result = self.follow_up(variant, goal, needs_shortest=False)
         if result.end is SearchEnd.INTERRUPTED:
             raise KeyboardInterrupt
         return result

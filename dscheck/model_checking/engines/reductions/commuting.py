@@ -20,7 +20,8 @@ from typing import NamedTuple
 from dscheck.model_checking.engines.effort import report_effort
 
 # Pairs of a channel's slot and a message's number. Each increment of counter i is a message to the slot ~i, so two
-# orders that send the same also count the same. They are in the order of `in_channel_order`.
+# orders that send the same also count the same. The slots after those stand for the timeouts that a step discharges.
+# The pairs are in the order of `in_channel_order`.
 Sent = tuple[tuple[int, int], ...]
 Result = tuple[int, Sent]  # the number of a local state, and what was sent on the way there
 

@@ -97,7 +97,7 @@ class DeadMessageElimination:
         if problem.precedences and is_fifo(system):
             # A prioritised delivery from behind a removed message could skip the only state that revives it.
             raise Refused("in a FIFO network, it cannot be combined with `order`")
-        key = cls.name, system.rules, inboxes
+        key = cls.name, system.initial, system.rules, inboxes
         guesses = context.cache.get(key, partial(Guesses, system, inboxes), context.limits())
         if not guesses.dead:
             raise Refused("no message was found to stay without effect")
@@ -154,7 +154,8 @@ class DeadMessageElimination:
 
         The length of a witness matters under a depth limit, and if its formula might fail in a state before it.
         """
-        if any(real.violations[name].length > violation.length for name, violation in reduced.violations.items()):
+        longer = (real.violations[name].length > violation.length for name, violation in reduced.violations.items())
+        if self.context.needs_shortest and any(longer):
             return True
         grown = {name for name, run in reduced.witnesses.items() if len(real.witnesses[name].steps) > len(run.steps)}
         system = self.problem.system
@@ -182,6 +183,8 @@ def inboxes_of(system: System, *, only_proves: bool = False) -> list[Inbox]:
     if only_proves:
         refuse_timed_observers(system)
     try:
+        if "network.capacity" in system.settings:  # This comes first, since omitting a property would not help.
+            raise Refused("a dead message takes up the capacity of its channel")
         require_local_analysis(system, DeadMessageElimination.name, only_proves=only_proves)
         return [*_channel_inboxes(system), *mailbox_inboxes(system, may_omit_steps=True)]
     except Refused:
@@ -221,8 +224,6 @@ def _channels(system: System) -> list[Variable]:
 
 
 def _refuse_observing_rules(system: System) -> None:
-    if "network.capacity" in system.settings:
-        raise Refused("a dead message takes up the capacity of its channel")
     channels = {channel.name for channel in _channels(system)}
     for rule in without_zones(system).rules:  # The deadlines of a message follow it, and leave with it.
         is_read_in_body = channels & read_by(system, without_writes(rule.body, channels))

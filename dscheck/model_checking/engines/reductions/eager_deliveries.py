@@ -22,6 +22,7 @@ from dscheck.base.diagnostics import Refused
 from dscheck.model_checking.engines.errors import Prevented
 from dscheck.model_checking.engines.precedence import Move, Precedence
 from dscheck.model_checking.engines.ranking import CARRIED_FIELD, POSITIONS, carries_bound, retired_variable
+from dscheck.model_checking.engines.reductions.fair_order import checks_fair_cycles
 from dscheck.model_checking.engines.reductions.local_states import Process, with_local_guards
 from dscheck.model_checking.engines.reductions.message_removal import stuttering_invariants
 from dscheck.model_checking.engines.reductions.partial_order import check_applicable, is_isolated, waits_for_others
@@ -106,6 +107,9 @@ def _conditions(system: System) -> tuple[dict[int, Expression], dict[int, Refuse
 
 def _observations(system: System) -> list[Observation]:
     """Like `check_applicable`, and refuse the rules that `local_states` does, such as a send with a `capacity`."""
+    if checks_fair_cycles(system):  # The symbolic analysis does not compare which messages a process accepts.
+        liveness = next(prop for prop in system.properties if prop.instances)
+        raise Prevented(f"`{liveness.name}` is a liveness property", liveness.span)
     weakened = with_local_guards(system)
     for name in system.processes:
         try:

@@ -155,6 +155,7 @@ class ReductionContext:
         walks: `native.walks.coverage_of_walks`, or None unless the search uses the plain store of the native engine.
         is_search_small: tests whether the unreduced search ends sooner than a long analysis; None to analyse anyway.
         is_strict: see `Request`.
+        needs_shortest: likewise.
     """
 
     wanted: Collection[str]
@@ -165,6 +166,7 @@ class ReductionContext:
     walks: Callable[[System, Coverage, int, int], Iterator[Coverage]] | None = None
     is_search_small: Callable[[], bool] | None = None
     is_strict: bool = False
+    needs_shortest: bool = True
     log: ProofLog = field(default_factory=ProofLog)
 
     @property

@@ -24,7 +24,7 @@ from dscheck.model_checking.engines.reductions.interface import AnalysisCache
 from dscheck.model_checking.engines.registry import engine_named
 from dscheck.model_checking.engines.request import GraphRecorder, Request
 from dscheck.model_checking.engines.search_log import SearchLog
-from dscheck.model_checking.engines.strategy.pacing import AutoReductions
+from dscheck.model_checking.engines.strategy.pacing import Analysed, AutoReductions
 from dscheck.model_checking.engines.strategy.restarts import search_breadth_first
 from dscheck.model_checking.engines.strategy.two_lanes import TwoLanes
 from dscheck.model_checking.model.system import System
@@ -47,6 +47,9 @@ def explore_system(
     is_strict: bool = False,
     lanes: TwoLanes | None = None,
     log: SearchLog | None = None,
+    analysed: Analysed | None = None,
+    is_follow_up: bool = False,
+    needs_shortest: bool = True,
 ) -> Exploration:
     """Explore `system` and check all of its properties.
 
@@ -64,6 +67,9 @@ def explore_system(
         is_strict: whether a warning of vacuity would make the check unknown.
         lanes: those of the caller, if this call is a part of its breadth-first lane. `search` is then ignored.
         log: lists the searches.
+        analysed: receives the reductions that `--reduce auto` chooses, or gives them to a follow-up.
+        is_follow_up: whether the search follows the main one.
+        needs_shortest: see `Request`.
 
     Raises:
         UnknownEngine: no engine is called `engine`.
@@ -75,25 +81,26 @@ def explore_system(
     request = Request(
         system, engine, limits or Limits(), stop_at, observer, options, time.monotonic(), is_strict=is_strict, log=log
     )
+    request = replace(request, needs_shortest=needs_shortest)
+
+    def search_lane(lane: Request, shared: AnalysisCache | None) -> Exploration:
+        auto = AutoReductions(lane, shared)
+        if analysed is not None and is_follow_up:
+            auto.inherit(analysed)
+        found = search_breadth_first(lane, reduce, auto, recorder)
+        if analysed is not None and not is_follow_up:
+            auto.bequeath(analysed)
+        plan = [f"plan: {decision}" for decision in dict.fromkeys(auto.decisions)]
+        return with_notes(found, *plan) if explain else found
+
     if lanes is not None:
-        lane = replace(request, watch=lanes.watch)
-        result = _search_lane(lane, reduce, recorder, lanes.scout.analyses, explain=explain)
+        result = search_lane(replace(request, watch=lanes.watch), lanes.scout.analyses)
     elif search is not None:
         own = TwoLanes(request, search, reduce)
         lane = replace(request, watch=own.watch, observer=own.observe)
-        result = own.run_with(lambda: _search_lane(lane, reduce, recorder, own.scout.analyses, explain=explain))
+        result = own.run_with(lambda: search_lane(lane, own.scout.analyses))
     else:
-        result = _search_lane(request, reduce, recorder, None, explain=explain)
+        result = search_lane(request, None)
     seconds = max(result.statistics.seconds, request.elapsed())  # a resumed search includes earlier processes
     statistics = replace(result.statistics, seconds=seconds)
     return replace(result, statistics=statistics, max_channel_length=max_channel_length(system))
-
-
-def _search_lane(
-    request: Request, reduce: str, recorder: GraphRecorder | None, shared: AnalysisCache | None, *, explain: bool
-) -> Exploration:
-    auto = AutoReductions(request, shared)
-    result = search_breadth_first(request, reduce, auto, recorder)
-    if explain:
-        return with_notes(result, *(f"plan: {decision}" for decision in dict.fromkeys(auto.decisions)))
-    return result

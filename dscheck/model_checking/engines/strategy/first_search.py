@@ -6,6 +6,7 @@ restarts with reductions only if it has more states than a limit. The limit is l
     a timed spec, whose zones can be merged       `SMALL_IF_TIMED`
     logical clocks that ranks can replace         `SMALL_IF_RANKED`
     liveness with many symmetric processes        `SMALL_IF_SYMMETRIC`
+    a follow-up of a search that has restarted    `SMALL_IF_FOLLOW_UP`
     any other check                               `SMALL`
 
 If a restart could gain nothing, there is no limit, and the first search is the only one.
@@ -23,7 +24,7 @@ from dscheck.model_checking.engines.reductions.applicability import (
 )
 from dscheck.model_checking.engines.registry import run_search
 from dscheck.model_checking.engines.request import GraphRecorder, Request, slowdown_by_symmetry
-from dscheck.model_checking.engines.strategy.pacing import ANALYSES, AutoReductions
+from dscheck.model_checking.engines.strategy.pacing import AutoReductions
 from dscheck.model_checking.engines.strategy.reduced import (
     ReducedSearch,
     context_of,
@@ -34,6 +35,7 @@ from dscheck.model_checking.engines.thresholds import (
     MIN_BYZANTINE_PERMUTATIONS,
     MIN_PERMUTATIONS,
     SMALL,
+    SMALL_IF_FOLLOW_UP,
     SMALL_IF_RANKED,
     SMALL_IF_RECORDED,
     SMALL_IF_SYMMETRIC,
@@ -63,6 +65,8 @@ def search_first(
         request = replace(request, options=NativeOptions(workers=1), recorder=recorder)
     usual_limit = _usual_limit(request)
 
+    if auto.is_follow_up and not _has_low_state_limit(request):
+        return _search_up_to(SMALL_IF_FOLLOW_UP, request, auto)
     if "inclusion" in auto.chosen:
         return _search_up_to(SMALL_IF_TIMED, request, auto)
     if _may_restart_with_ranks(request, auto):
@@ -153,7 +157,7 @@ def _has_symmetric_liveness(request: Request, auto: AutoReductions) -> bool:
 
 def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
     """Return whether a liveness check has no reduction to restart with, unless a slow analysis finds one."""
-    if not all(unpreserved_properties(request.system, name) for name in ANALYSES):
+    if not unpreserved_properties(request.system, "dead"):
         return False
     if {"kept", "honest"} <= {variable.role for variable in request.system.variables}:
         return False  # No analysis runs beside a Byzantine search, so only a restart can remove dead votes.

@@ -220,6 +220,7 @@ def context_of(request: Request, wanted: Collection[str], cache: AnalysisCache) 
         new_stepper,
         walks=walks,
         is_strict=request.is_strict,
+        needs_shortest=request.needs_shortest,
     )
 
 

@@ -81,6 +81,8 @@ def _search_safety_early(
     result = _search_with_restarts(request.limited_to(STATES_BEFORE_SAFETY), auto, result)
     if result.end is not SearchEnd.MAX_STATES:
         return result
+    if "order" in auto.chosen:  # The search is reduced already, and safety alone would repeat most of it.
+        return _search_with_restarts(request, auto, result)
     auto.decisions.append("checking the safety properties alone, which allows more reductions")
     alone = replace(request, system=safety).for_purpose("safety alone")
     alone = alone.limited_to(MAX_SAFETY_STATES, keeps_cut_level=True)  # With fewer reductions, none may get as deep.
@@ -132,7 +134,7 @@ def _reducible_safety_part(request: Request) -> System | None:
         return None
     safety = replace(system, properties=others)
     gained = set()
-    for name in ("symmetry", "dead", "order"):
+    for name in ("symmetry", "dead"):  # Wherever liveness rules out `order`, the test for `dead` is passed too.
         with suppress(Refused):
             (require_preserved if name == "symmetry" else require_local_analysis)(safety, name)
             gained |= {name} if unpreserved_properties(system, name) else set()
@@ -146,7 +148,7 @@ def _search_with_restarts(request: Request, auto: AutoReductions, result: Explor
     try:
         while True:  # It ends, because each further round adds a reduction.
             if result is not None:
-                if _has_counterexample(result):
+                if request.needs_shortest and _has_counterexample(result):
                     auto.rule_out("order")  # The shortest counterexample needs all interleavings anyway.
                     auto.chosen = [name for name in auto.chosen if name not in PROVING_REDUCTIONS]
                 if result.engine != "native":

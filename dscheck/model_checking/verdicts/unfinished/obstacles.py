@@ -13,6 +13,7 @@ from dscheck.model_checking.engines.reductions.applicability import (
     require_local_analysis,
     require_preserved,
 )
+from dscheck.model_checking.engines.reductions.fair_order import require_reorderable_fairness
 from dscheck.model_checking.engines.reductions.lamport_ranks import ranked_system
 from dscheck.model_checking.engines.reductions.progress_proofs import new_attempt
 from dscheck.model_checking.engines.reductions.symmetry import is_only_for_proofs, symmetric_sets, with_strict_failures
@@ -80,6 +81,8 @@ def _require_local_analysis(system: System, name: str) -> None:
         new_attempt(system)
     except Refused:
         require_local_analysis(system, name)
+        if name == "order":
+            require_reorderable_fairness(system)
 
 
 def _require_symmetry(system: System, _name: str) -> None:

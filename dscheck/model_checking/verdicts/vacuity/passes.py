@@ -1,7 +1,6 @@
 """The passes that search again after the main search, in the order in which they run."""
 
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.base.limits import LimitReached, SearchEnd
@@ -64,11 +63,13 @@ def with_tracked_premises(check: RunningCheck, exploration: Exploration) -> Expl
         return exploration
     if exploration.proof:
         check = check.limited_to(_STATES_AFTER_PROOF)
-    with suppress(LimitReached):
+    try:
         tracked = check.inquire(check.system)
-        if tracked.end is SearchEnd.EXHAUSTED:
-            return replace(exploration, unexercised=tracked.unexercised)
-    return exploration
+    except LimitReached:
+        return exploration
+    except KeyboardInterrupt:
+        return replace(exploration, end=SearchEnd.INTERRUPTED)
+    return replace(exploration, unexercised=tracked.unexercised) if tracked.end is SearchEnd.EXHAUSTED else exploration
 
 
 def with_follow_up_searches(check: RunningCheck, exploration: Exploration) -> Exploration:

@@ -51,7 +51,7 @@ REFUSALS = {
     "order, constraint": (ORDER, {"rest": CONSTRAINT}, "constraint"),
     "order, persistent message": (ORDER, {"kept": " kept"}, "persistent"),
     "order, clock": (ORDER, {"more": CLOCK}, "order of deliveries"),
-    "order, liveness": (ORDER, {"rest": ENDS}, "liveness"),
+    "order, trap": (ORDER, {"rest": TRAP}, "liveness"),
     "order, delay": (ORDER, {"rest": DELAY}, "delays"),
     "order, chance": (ORDER, {"rest": "chance got: Q.y == 1"}, "whole executions"),
     "values, delay": (find_dead_variables, {"rest": DELAY}, "delays"),

@@ -189,7 +189,7 @@ def test_depth_limit_turns_reductions_off_for_cycles():
 def test_reference_engine_checks_liveness_without_symmetry():
     result = searched(HAND_OVER.format(take="fair"), "symmetry", engine="reference")
     assert (result.statistics.states, result.outcomes["served"]) == (4, Outcome.VIOLATED)
-    assert "only the native engine checks liveness under symmetry" in result.notes[0]
+    assert "only the native engine checks liveness" in result.notes[0]
 
 
 def test_large_liveness_check_restarts_with_symmetry(monkeypatch):

@@ -91,7 +91,7 @@ def test_prioritised_steps_are_reported():
 @pytest.mark.parametrize(
     ("more", "options", "reason"),
     [
-        ("progress entry for p in Node: p.used == 0 ~> p.used == 1", {}, "`entry` is a liveness property"),
+        ("always reachable entry: exists p in Node: p.used == 1", {}, "`entry` is a liveness property"),
         ("chance cost: exists p in Node: p.used == 1", {}, "cost is a property of whole executions"),
         ("invariant busy: silence or (exists p in Node: p.used == 1)", {}, "busy reads the network state"),
         ("", {"limits": Limits(max_depth=30)}, "beyond the depth limit"),
