@@ -85,7 +85,7 @@ TRAPS = {
     ),
     "a timer is stopped in one order": (
         spec(
-            f"P has timer t | on start: start t | on timeout t: done = true | on A: y = 0"
+            "P has timer t | on start: start t | on timeout t: done = true | on A: y = 0"
             " | action arm when x == 2 and y == 0:; x = 1, y = 1; send A to P; send B to Q"
             " | on C:; if y == 1 or x == 0:;     stop t; start t; x = 2",
             f"{RELAY} | on start: send C to P",
