@@ -243,11 +243,11 @@ def _with_words(run: Part, options: VerifyOptions, reading: ReadOptions) -> Trac
     if options.exact or not is_exact(trace):  # A header without `loose` would make it exact.
         trace = with_exactness(trace, exact=options.exact)
     if not options.words:
-        return with_own_meanings(trace)
+        return with_own_meanings(trace, options)
     is_recognized = reading.mapping_file == RECOGNIZED
     if trace.header.spec is None and not is_recognized:
         trace = with_stated_actions(trace, options)
-    trace = with_own_meanings(trace)
+    trace = with_own_meanings(trace, options)
     applied = stated_words(options) if is_recognized else {}
     renamed = {text: name for text, name in options.words.items() if text not in applied and not has_hole(text)}
     words = {**(header_value(trace.header, "words") or {}), **renamed}

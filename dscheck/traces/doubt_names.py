@@ -28,6 +28,7 @@ class DoubtName(Enum):
     PRINTED_LATE = "printed-late", "threads print their lines some time after they tick the clock"
     UNLOGGED_MESSAGES = "unlogged-messages", "the log lacks some sends or receives", "--gaps"
     REPEATED_DELIVERY = "repeated-delivery", "a message may arrive again", "--delivery duplicates"
+    EARLY_RECEIVE = "early-receive", "the clocks of a sender and its receiver differ by over 100 ms"
     LATE_SENDS = "late-sends", "a send may be logged up to 100 ms after it happens"
     CLOCK_READ_AGAIN = "clock-read-again", "a sender reads its clock again for the log"
     OWN_MESSAGES = "own-messages", "a node may receive its own messages"

@@ -6,7 +6,8 @@ That is Lamport's *clock condition*: a clock never contradicts happens-before.
 2. After its kth receive on a channel of `counted_messages`, the clock of a node is beyond k of the channel's sends.
    For a vector, "beyond" means "at least". So it does for a hybrid clock under `--ticks some`, since those of
    CockroachDB and MongoDB merge without a tick; `hybrid_schemes` recognizes such clocks without that option.
-   A unique id makes a channel of one message.
+   A unique id makes a channel of one message. A receive that logs its message's stamp needs no send; see
+   `received_stamps`.
 3. A vector that counts an event of another node is at least the vector of that event.
 
 These bound a clock from below. `exact_merges` bounds a vector from above, and `standing_clocks` finds missed ticks.
@@ -27,6 +28,7 @@ from dscheck.traces.causality.hybrid_schemes import HybridSchemes, Scheme
 from dscheck.traces.causality.log_starts import COLLECT_OR_DECLARE, is_complete
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.causality.peer_names import ANYONE
+from dscheck.traces.causality.received_stamps import ReceivedStamps
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, distinct_numbers, np
 from dscheck.traces.events.clock_kinds import HYBRID
@@ -36,6 +38,7 @@ from dscheck.traces.finding import Fault, Omission
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import placed
 
+LOG_CLOCK_OR_STAMP = "Log the clock of each receive, or capture that of its message as `{stamp}`."
 _IF_MERGES_ALONE = "If a receive merges the clock without a tick, pass --ticks some."
 
 
@@ -74,6 +77,7 @@ class ClockCondition:
         self._messages = messages
         self._values = table.values
         self._schemes: HybridSchemes | None = None
+        self._stamps = ReceivedStamps(table)
 
     def allow_hybrid_schemes(self) -> HybridSchemes:
         """Compare receives as the scheme of these hybrid clocks demands. The caller must report that scheme."""
@@ -83,12 +87,13 @@ class ClockCondition:
 
     def fault(self) -> Fault | None:
         """Return the first violation that the certain channels show."""
-        fault = self._going_back() or self._below_certain_send() or self._not_closed()
+        fault = self._going_back() or self._below_certain_send() or self._stamps.fault() or self._not_closed()
         return fault and self.unless_logged_otherwise(fault)
 
     def doubtful_fault(self) -> Fault | None:
         """Return a violation that a missing line would explain."""
-        return self._below_excused_send() or self._below_doubtful_send() or self._beyond_owner()
+        behind_send = self._below_excused_send() or self._below_doubtful_send()
+        return behind_send or self._stamps.doubtful_fault() or self._beyond_owner()
 
     def doubts(self) -> Iterator[Omission]:
         """Yield the doubts about receives that are behind a send which need not concern them."""
@@ -103,7 +108,7 @@ class ClockCondition:
             place = table.events[receive].place
             sent, then = table.cited(send), table.at_clock(later)
             seen = f"The receive at {place} has no clock. Its send has {sent}, but then {then}."
-            remedy = "If the receive should merge that clock, it has not. Log the clock of each receive."
+            remedy = "If the receive should merge that clock, it has not. " + LOG_CLOCK_OR_STAMP
             kind = FindingKind.UNREAD_CLOCK
             yield table.doubt(DoubtName.UNCOMPARED_RECEIVES, kind, Cause.INCOMPLETE, seen, remedy, receive)
 
@@ -119,12 +124,15 @@ class ClockCondition:
             later = np.append(table.order, -1)[following]
             has_later = (later >= 0) & (table.node[later] == table.node[pairs.receives])
             is_behind = has_later & ~self._is_beyond(later, pairs.sends)
+            is_behind &= ~self._stamps.cover(pairs.receives, pairs.sends)
             found += zip(*(events[is_behind].tolist() for events in (pairs.receives, pairs.sends, later)), strict=True)
         return min(found, default=None)
 
     def compared(self) -> int:
-        """Return the number of receives whose clocks were compared with that of a send."""
-        return int(self._table.stamped[self._pairs(self._messages.with_sends()).sends].sum())
+        """Return the number of receives that were compared with the clock of a send, or with their stamp."""
+        pairs = self._pairs(self._messages.with_sends())
+        is_compared = self._stamps.is_compared
+        return int((self._table.stamped[pairs.sends] & ~is_compared[pairs.receives]).sum() + is_compared.sum())
 
     def _going_back(self) -> Fault | None:
         table = self._table
@@ -385,7 +393,7 @@ class ClockCondition:
             habit = "no receive changes the clock, so each may be logged before the clock is updated"
         else:
             return fault
-        remedy = "Log the clock that the receiver has after the update."
+        remedy = "Log the clock that the receiver has after the update, or capture the message's as `{stamp}`."
         headline = fault.reason.partition("\n")[0]
         doubt = Doubt(Cause.AMBIGUOUS, f"{headline} However, {habit}.", remedy)
         return Fault(FindingKind.UNCLEAR_CLOCK, doubt, fault.core)

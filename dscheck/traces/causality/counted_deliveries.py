@@ -5,7 +5,7 @@
     billing  recv order-2     delivered twice, unless `shop` has retried without a line
 
 Such a log cannot prove that a message was duplicated or invented, so the first is a doubt, and the second a note.
-Whether each receive follows its send is left to the causality check.
+A receive that is dated long before its send is a doubt too. Any other order of the two is left to the causality check.
 """
 
 from collections.abc import Iterator
@@ -13,9 +13,13 @@ from dataclasses import replace
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause
+from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.counted_messages import UNNAMED, Channels, channels_of
+from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, timestamp_orders
+from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.causality.messages import MULTICAST, addressed_to_all
 from dscheck.traces.causality.peer_names import ANYONE, Peers, resolved_peers
+from dscheck.traces.causality.time_intervals import FOREVER, has_known_unit
 from dscheck.traces.causality.verified import Verified
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt
@@ -26,6 +30,7 @@ from dscheck.traces.finding import Omission
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.logs.meaning.word_classes import says_multicast
 from dscheck.traces.wording.event_descriptions import placed
+from dscheck.traces.wording.time_formatting import format_duration
 
 _IF_EXACT = "If the log has every message, pass --exact."
 
@@ -51,6 +56,7 @@ def count_deliveries(trace: Trace, *, allows_duplicates: bool) -> Verified:
     doubts = [] if trace.header.gaps else list(_at_other_nodes(trace, names, sends, unsent))
     if len(repeated) and not allows_duplicates:
         doubts.append(_doubt_of_repetition(trace, addressed, repeated))
+    doubts += _long_before_sends(trace, channels)
     notes = []
     if len(unsent):
         first = trace.events[int(unsent.min())].place
@@ -102,6 +108,41 @@ def _doubt_of_repetition(trace: Trace, channels: Channels, repeated: Numbers) ->
     )
     name, kind = DoubtName.REPEATED_DELIVERY, FindingKind.RECEIVED_TWICE
     return named_doubt(name, kind, Cause.INCOMPLETE, seen, remedy, again.place)
+
+
+def _long_before_sends(trace: Trace, channels: Channels) -> Iterator[Omission]:
+    """Doubt the first receive of an id that precedes its first send by more than a late line or a clock explains.
+
+    A name such as `ping` may have had sends before the log began, and a node may pass on what it got from outside.
+    """
+    times = next(timestamp_orders(trace, assumed=True), None)
+    if times is None or trace.header.gaps or not has_known_unit(trace):
+        return
+    columns = columns_of(trace)
+    row = columns.row
+    sends, receives = channels.sends, channels.receives
+    first_send = np.full(len(channels.names), FOREVER)
+    np.minimum.at(first_send, sends.channels, times.earliest[row[sends.events]])
+    is_dated = (first_send > -FOREVER) & (channels.sent > 0)
+    allowed = np.where(is_dated, first_send - max_lag(trace), -FOREVER)  # the earliest time of a receive
+    early = receives.where(times.latest[row[receives.events]] < allowed[receives.channels])
+    if not len(early.events):
+        return
+    names, nodes = columns.events.messages()[0], columns.node[row]
+    all_sends = np.flatnonzero(kinds_of(trace.events, ("send",)) & (names != UNNAMED))
+    _, distinct = dense_codes([names[all_sends], nodes[all_sends]])
+    senders = np.bincount(names[all_sends[distinct]])  # of each name
+    for position in np.argsort(early.events).tolist():
+        at, channel = int(early.events[position]), int(early.channels[position])
+        received, sent = trace.events[at], trace.events[int(sends.of(channel)[0])]
+        is_id = channels.sent[channel] == 1 or any(map(str.isdigit, str(received.msg)))
+        has_one_sender = senders[names[at]] == 1 or channels.senders[channel] != ANYONE
+        if is_id and has_one_sender and sent.node != received.node:
+            amount = format_duration(int(first_send[channel] - times.latest[row[at]]), trace.header.unit)
+            seen = f"{placed(received)} {amount} before {placed(sent)}, {IF_CLOCKS_AGREE}."
+            name, kind = DoubtName.EARLY_RECEIVE, FindingKind.RECEIVED_BEFORE_SENT
+            yield named_doubt(name, kind, Cause.ORDER, seen, DECLARE_SKEW, received.place)
+            return
 
 
 def _sent_again(channels: Channels) -> int | None:

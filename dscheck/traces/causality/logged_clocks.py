@@ -22,13 +22,14 @@ An exact log has no such excuses. Each of its lines must tick, and no line is mi
 from dataclasses import replace
 
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
-from dscheck.traces.causality.clock_condition import ClockCondition
+from dscheck.traces.causality.clock_condition import LOG_CLOCK_OR_STAMP, ClockCondition
 from dscheck.traces.causality.clock_table import NO_ENTRY, ClockTable, clock_tables
 from dscheck.traces.causality.exact_merges import ExactMerges
 from dscheck.traces.causality.late_lines import in_order_of_ticks
 from dscheck.traces.causality.log_starts import is_complete
 from dscheck.traces.causality.logged_messages import Messages
 from dscheck.traces.causality.message_stamps import without_held_back_lines, without_resends
+from dscheck.traces.causality.received_stamps import stamps_of
 from dscheck.traces.causality.standing_clocks import StandingClocks
 from dscheck.traces.causality.unread_sends import unread_sends
 from dscheck.traces.causality.vector_rules import check_vectors
@@ -125,11 +126,17 @@ def _of_scalar_pasts(table: ClockTable, messages: Messages, so_far: Verified) ->
         return Verified()
     is_strict = ClockCondition(table, messages).must_exceed_send and not (table.kind is HYBRID and so_far.assumptions)
     fault = scalar_behind_its_past(table, is_strict=is_strict)
-    return _excused(table, messages, fault) if _lacks_clocks(table) and not table.is_exact else Verified(fault)
+    without_clock = _without_clock(table)
+    if table.is_exact or not without_clock.any():
+        return Verified(fault)
+    # `received_stamps` has compared such receives, and allows for a broadcast and a restart.
+    have_stamps = stamps_of(table).keys() >= set(np.flatnonzero(without_clock).tolist())
+    return Verified() if have_stamps else _excused(table, messages, fault)
 
 
-def _lacks_clocks(table: ClockTable) -> bool:
-    return bool(((table.is_send | table.is_receive) & ~table.stamped).any())
+def _without_clock(table: ClockTable) -> Marks:
+    """Return the sends and receives that have no clock."""
+    return (table.is_send | table.is_receive) & ~table.stamped
 
 
 def _excused(table: ClockTable, messages: Messages, fault: Fault | None) -> Verified:
@@ -144,11 +151,10 @@ def _excused(table: ClockTable, messages: Messages, fault: Fault | None) -> Veri
         if is_at_start and not table.counts[table.order].all() and not table.stands_still.any():
             clause = "unless the clock counts only some events"
             return Verified(doubtful(fault, FindingKind.STANDING_CLOCK, Cause.AMBIGUOUS, clause, _STATE_TICKS))
-    if fault.kind in _AGAINST_MESSAGES and _lacks_clocks(table):
+    if fault.kind in _AGAINST_MESSAGES and _without_clock(table).any():
         seen = f"A clock does not fit the messages, some of which have none: {fault.reason}."
-        remedy = (
-            "If these should carry the clock, it is wrong. Log the clock of each send and receive, or pass --exact."
-        )
+        remedy = "If these should carry the clock, it is wrong. Log the clock of each send and receive, "
+        remedy += "capture that of a received message as `{stamp}`, or pass --exact."
         name, kind = DoubtName.UNCOMPARED_RECEIVES, FindingKind.UNREAD_CLOCK
         return Verified(doubts=(named_doubt(name, kind, Cause.INCOMPLETE, seen, remedy, place),))
     if fault.kind in (FindingKind.GAP, FindingKind.DUPLICATE, FindingKind.NO_OWN_ENTRY):  # It may be a standing clock.
@@ -284,4 +290,6 @@ def _remedy_for_uncompared(trace: Trace) -> str:
     for kind, plural in (("send", "sends"), ("recv", "receives")):
         if not kinds_of(trace.events, (kind,)).any():
             return f"No {plural} were read. If the log has them, name them with --word NAME={kind}. If not, log them."
+    if not (with_clocks(trace.events) & kinds_of(trace.events, ("recv",))).any():
+        return LOG_CLOCK_OR_STAMP
     return "Check that the sends and the receives have clocks, and name each node and each message alike."

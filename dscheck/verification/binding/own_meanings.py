@@ -19,7 +19,7 @@ from dscheck.traces.events.header_fields import (
     is_exact,
     is_plain,
 )
-from dscheck.traces.events.packed_events import PERMITS, SHARED, PackedEvents, kinds_of, packed
+from dscheck.traces.events.packed_events import PERMITS, SHARED, STAMP, PackedEvents, kinds_of, packed
 from dscheck.traces.events.stated_meanings import (
     APPLY,
     BY_ACTION,
@@ -30,13 +30,15 @@ from dscheck.traces.events.stated_meanings import (
 )
 from dscheck.traces.events.stated_values import text_of
 from dscheck.traces.exclusion.regular_locks import lock_codes
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.meaning.vocabulary import SHARED_MODES, words_in
+from dscheck.traces.options import VerifyOptions
 
 _CLOCKS = ("lamport", "vector", "hybrid")
 
 
-def with_own_meanings(trace: Trace) -> Trace:
-    """Return a trace in the form that the checks read. An exact trace has no stamps."""
+def with_own_meanings(trace: Trace, options: VerifyOptions) -> Trace:
+    """Return a trace in the form that the checks read."""
     actions = set(packed(trace.events).distinct("action"))
     for action in sorted(one for one in actions.difference(OWN_ACTIONS, [None]) if one.startswith("@")):
         if meant := closest(action, OWN_ACTIONS):
@@ -45,13 +47,14 @@ def with_own_meanings(trace: Trace) -> Trace:
         trace = _with_stated_keys(trace)
     if CLOCK.action in actions:
         trace = _with_joined_clocks(trace)
-    trace = _with_modes(trace if _has_stated_fields(trace) else _without_varying_permits(trace))
-    return trace if is_exact(trace) else _with_stamps(trace)
+    trace = _with_modes(trace if _is_stated(PERMITS, "locks", trace, options) else _without_varying_permits(trace))
+    return _with_stamps(trace, is_stated=_is_stated(STAMP, "clocks", trace, options))
 
 
-def _has_stated_fields(trace: Trace) -> bool:
-    """Return whether a mapping or an `as` has given the fields their names. A program may mean something else."""
-    return is_plain(trace.header) or trace.edges.is_mapped or Fact.DECLARED in trace.edges.facts
+def _is_stated(key: str, subject: str, trace: Trace, options: VerifyOptions) -> bool:
+    """Return whether a mapping or an `as` has named a key. If the program has, it may mean something else."""
+    is_mapped = key in options.fields or key in shared_mapping_of(options.reading).names
+    return is_mapped or is_plain(trace.header, subject) or Fact.DECLARED in trace.edges.facts
 
 
 def _with_doubt(trace: Trace, doubt: Doubt) -> Trace:
@@ -152,15 +155,20 @@ def _is_shared(event: Event) -> bool:
     return bool(words) and words <= SHARED_MODES
 
 
-def _with_stamps(trace: Trace) -> Trace:
-    """If messages have no ids, name each after the Lamport clock of its send, which a receive has as `stamp`."""
+def _with_stamps(trace: Trace, *, is_stated: bool) -> Trace:
+    """Keep `stamp` if it is a Lamport clock. If messages have no ids and the log is not exact, it names them too."""
     events = packed(trace.events)
-    is_stamped = events.with_other_fields(["stamp"]) & kinds_of(events, ("recv",))
-    if not is_stamped.any() or events.marks("msg").any():
+    is_stamped = events.with_other_fields([STAMP]) & kinds_of(events, ("recv",))
+    if not is_stamped.any():
         return trace
     kinds, clocks, others = map(events.column, ("kind", "lamport", "other"))
     sent = {at: str(clock) for at, clock in enumerate(clocks) if kinds[at] == "send" and clock is not None}
-    received = {at: text_of(others[at]["stamp"]) for at in np.flatnonzero(is_stamped).tolist()}
-    if set(sent.values()).isdisjoint(received.values()):  # Then it is something else, such as a time.
+    received = {at: text_of(others[at][STAMP]) for at in np.flatnonzero(is_stamped).tolist()}
+    if set(sent.values()).isdisjoint(received.values()):
+        if not is_stated:  # Then it is something else, such as a time.
+            events = events.copied()
+            events.drop_field(STAMP)
+        return replace(trace, events=events)
+    if is_exact(trace) or events.marks("msg").any():
         return trace
     return replace(trace, events=events.changed(msg=list(map((sent | received).get, range(len(events))))))

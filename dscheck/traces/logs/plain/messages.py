@@ -8,11 +8,12 @@ import re
 from collections import Counter
 from typing import NamedTuple
 
+from dscheck.traces.events.packed_events import STAMP
 from dscheck.traces.logs.meaning.vocabulary import KEYS, Form, Meaning, rank_of_key
 from dscheck.traces.logs.meaning.word_classes import says_multicast
 from dscheck.traces.logs.plain.message_keys import columns_with_members, has_id_in_name, is_named_as_id
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
-from dscheck.traces.logs.plain.topic import DROP_OTHERS, Declaration, meanings, origin, translated
+from dscheck.traces.logs.plain.topic import DROP_OTHERS, Declaration, copied, meanings, origin, translated
 
 # A peer in a text, such as `sent to P3` or `received from node 2`, but not the first of `to P2, P3`.
 _PEER_IN_TEXT = r"\b{} (?:(?i:node|process|proc|peer|vm|machine|server|rank) ?(?=\d))?([\w-]+)(?![\w,-]| and | \d)"
@@ -68,7 +69,7 @@ def read_messages(survey: Survey, messages: Events, nodes: dict[int, str], clock
     names = meanings((messages.spellings(Meaning.SEND), "sends"), (messages.spellings(Meaning.RECV), "receives"))
     peers = _peers(survey, messages, nodes)
     ids = _ids(survey, messages, clocks, peers.sources["peer"])
-    rules = kinds + peers.rules + ids.rules
+    rules = kinds + peers.rules + ids.rules + copied(f"other.{STAMP}", _stamps(survey, messages, clocks))
     return MessageReading(rules, names + peers.phrases + ids.phrases, peers.sources | ids.sources, ids.has_ids)
 
 
@@ -152,6 +153,15 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
     rules = [Declaration("send.msg", sent.source), Declaration("recv.msg", received.source)]
     has_ids = _is_meant_as_id(survey, received) or bool(_sent_once(sent, sends, peers) & _ids_at(received, receives))
     return MessageReading(rules, origin("message", [received]), {"msg": [received]}, has_ids)
+
+
+def _stamps(survey: Survey, messages: Events, clocks: list[Column]) -> list[Column]:
+    """Return the keys of a received stamp. `msg_ts` may be a time, unless it repeats the clock of a send."""
+    if not clocks:
+        return []
+    sent, receives = _ids_at(clocks[0], messages.rows(Meaning.SEND)), messages.rows(Meaning.RECV)
+    is_stated = STAMP in survey.stated.fields
+    return [one for one in survey.candidates(STAMP) if is_stated or not sent.isdisjoint(_ids_at(one, receives))]
 
 
 def _sent_once(column: Column, sends: list[int], peers: list[Column]) -> set[str]:
