@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+import dscheck
 from tests.support.rule_logs import verified_files
 
 OWNER = 'event e = "serves {id}"\nrule owner: forall a, b in e: a.id == b.id implies a.node == b.node\n'
@@ -156,3 +157,15 @@ def test_concurrent_processes_of_a_pod_are_different_nodes(tmp_path):
     first, second = ({"pod": "db-0", "process_pid": pid} for pid in "78")
     log = loki_export((first, "leads 1"), (second, "leads 1"), (first, "ticks"), (second, "ticks"))
     assert verified_files(tmp_path, log, ROLES).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("last_holder", "cited"), [("w1", set()), ("w2", {5, 6, 7, 8})])
+def test_rejection_cites_the_plain_reading_beside_a_pooled_connection(last_holder, cited, tmp_path):
+    steps = ["w1 acquired c1", "w1 released c2", "w1 acquired c2", "w1 released c1", "w2 acquired c1"]
+    steps += ["w2 released c1"] if last_holder == "w1" else ["w1 acquired c1", "w2 released c2", "w1 released c1"]
+    lines = (f"10:00:0{at}.100 {step.replace(' c', ' lock jobs conn=c')}\n" for at, step in enumerate(steps))
+    (log := tmp_path / "run.log").write_text("".join(lines))
+    words = {"{node} acquired lock {lock}": "acquire", "{node} released lock {lock}": "release"}
+    report = dscheck.verify(log, words=words)
+    assert report.exit_code() == int(bool(cited))
+    assert {one.place.line for finding in report.traces[0].findings for one in finding.core} == cited

@@ -134,9 +134,8 @@ def alternatives(
             remedy += f" If they are one, pass --assume {DoubtName.SHARED_NODE.text}."
             yield checked(problem, finer, remedy, name=DoubtName.SHARED_NODE)
         elif is_likely:
-            # With a key such as `offset`, which is new in each line, no release would end its hold.
-            has_repeats = len(column.names_at(column.values)) < len(column.values)
-            yield checked(problem, finer, remedy, must_decide=is_rejected, is_stricter=has_repeats or not is_rejected)
+            # If both readings are rejected, the plain one is cited. The key may be a pooled connection, and no node.
+            yield checked(problem, finer, remedy, must_decide=is_rejected)
         else:  # A leader that repeats its role may log a peer, or a worker of its pool.
             both = f"{remedy_of(finer)} {remedy}" if has_fields else remedy
             yield checked(problem, finer, both, name=DoubtName.SHARED_NODE)
