@@ -30,7 +30,7 @@ class SpecDoubt(StrEnum):
 
     FALSE_PREMISE = (
         "false-premise",
-        "The left side of an implication or of `~>` is never true.",
+        "The left side of an implication or of `~>` is never true, or dead code lets one operand decide an `or`.",
         "write `not (A)` if the left side `A` is meant to be unreachable",
     )
     EMPTY_RANGE = (

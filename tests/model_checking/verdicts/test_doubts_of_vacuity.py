@@ -197,3 +197,52 @@ process Store:
 invariant sized: len(Store.log) == 2
 """
     assert dscheck.check_text(text).exit_code() == exit_code
+
+
+JOBS = """protocol Jobs
+const FAST = true
+process Worker[2]:
+    var st: idle | busy | done | failed = idle
+    var saved = false
+    var tries: 0..1 = 0
+    var peer: Worker? = none
+    action begin when st == idle:
+        st = busy, peer = self
+"""
+DEAD_STEP = "    action finish when st == busy and saved:\n        st = done, saved = false\n"
+DEAD_BRANCH = "    action finish when st == busy and tries == 0:\n        tries = 1\n        if saved:\n"
+DEAD_BRANCH += "            st = done\n"
+RETRY = "    action finish when st == busy:\n        st = idle if tries == 0 else done\n"
+LIVE = "    action finish when st == busy:\n        st = done, saved = true\n"
+DEAD_FAILURE = "    action fail when tries == 1:\n        st = failed\n"
+KEPT = "final: true\ninvariant kept: forall w in Worker: "
+OPERANDS = {
+    "or": (DEAD_STEP + KEPT + "w.st != done or w.saved", 3),
+    "last of three": (DEAD_STEP + KEPT + "w.saved or w.tries > 0 or w.st != done", 3),
+    "not and": (DEAD_STEP + KEPT + "not (w.st == done and not w.saved)", 3),
+    "dead branch": (DEAD_BRANCH + KEPT + "w.st != done or w.saved", 3),
+    "live, beside a dead step": (LIVE + DEAD_FAILURE + KEPT + "w.st != done or w.saved", 0),
+    "not exists": (
+        DEAD_STEP + "final: true\ninvariant p: not (exists w in Worker: w.st == done and not w.saved)",
+        3,
+    ),
+    "right side": (DEAD_STEP + KEPT + "w.st != idle implies w.st != done or w.saved", 3),
+    "conjunct": (DEAD_STEP + KEPT + "(w.st == idle) == (w.peer == none) and (w.st != done or w.saved)", 3),
+    "step": (DEAD_STEP + "final: true\nstep kept: forall w in Worker: w.st != done or old(w.saved)", 3),
+    "final": (DEAD_STEP + "final: forall w in Worker: w.st != done or w.saved", 3),
+    "permitted ends": (LIVE + DEAD_FAILURE + "final: forall w in Worker: w.st == done or w.st == failed", 0),
+    "switched off": (DEAD_STEP + KEPT + "(FAST or w.st != done or w.saved) and (w.st == idle) == (w.peer == none)", 0),
+    "undefined": (LIVE + DEAD_FAILURE + KEPT + "w.peer == none or w.peer.st == busy or w.saved", 0),
+    "harmless value": (RETRY + DEAD_FAILURE + KEPT + "w.st != done or w.saved", 0),
+}
+
+
+@pytest.mark.parametrize(
+    "case", [*list(OPERANDS)[:5], *(pytest.param(case, marks=pytest.mark.second_tier) for case in list(OPERANDS)[5:])]
+)
+def test_an_operand_that_dead_code_leaves_decisive_is_a_doubt(case):
+    text, exit_code = OPERANDS[case]
+    report = dscheck.check_text(f"{JOBS}{text}\n")
+    assert report.exit_code() == exit_code, report.text
+    assert ("false-premise" in report.text) == bool(exit_code)
+    assert "unconfirmed" not in report.text

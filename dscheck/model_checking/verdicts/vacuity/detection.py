@@ -50,7 +50,7 @@ def cautions(
         return ()
     if exploration.end is not SearchEnd.EXHAUSTED:
         return tuple(_not_reached(exploration))
-    never_taken = _sides_never_taken(system, exploration)
+    never_taken = sides_never_taken(system, exploration)
     forbidden = {side for side in never_taken if _must_not_run(system, side)}
     switches = Switches(system)
     warnings = [
@@ -222,7 +222,7 @@ def _never(rule: Rule) -> str:
             return f"action {rule.name} of {rule.process} never runs"
 
 
-def _sides_never_taken(system: System, exploration: Exploration) -> dict[Side, int]:
+def sides_never_taken(system: System, exploration: Exploration) -> dict[Side, int]:
     """Return the line of each branch that is never taken although its step runs."""
     lines = {}
     for number, places in enumerate(system.branches):

@@ -7,6 +7,7 @@ from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.verdicts.expectations import is_vacuity_due
 from dscheck.model_checking.verdicts.running_check import RunningCheck
+from dscheck.model_checking.verdicts.vacuity.deciding_operands import with_deciding_operands
 from dscheck.model_checking.verdicts.vacuity.endless_runs import (
     with_ends_after_crashes,
     with_excluded_ends,
@@ -51,6 +52,7 @@ _AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
     with_unseen_faults,
     with_hidden_branches,
     with_unreached_values,
+    with_deciding_operands,
 )
 
 
