@@ -7,6 +7,7 @@ from dataclasses import replace
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 
+from dscheck.base.lazy_imports import complete_imports
 from dscheck.base.wording import hint
 from dscheck.host.terminal import shell_command
 from dscheck.traces.checks.definition import WrongQuestion
@@ -46,10 +47,11 @@ def classes_in(path: str, role: str) -> dict[str, type]:
     assert spec is not None  # The name ends with .py.
     module = sys.modules[spec.name] = module_from_spec(spec)
     try:
-        with _importing_from(Path(path).parent.resolve()):
+        with _importing_from(Path(path).parent.resolve()) as neighbours:
             # Cached bytecode would hide an edit that keeps the file's size and is made within the same second.
             code = compile(Path(path).read_bytes(), path, "exec", dont_inherit=True, optimize=0)
             exec(code, vars(module))  # noqa: S102
+            complete_imports(module, neighbours)  # Later, the folder is no longer on the path.
     except (Exception, SystemExit) as error:
         message = f"the {role} {path} cannot be loaded: {type(error).__name__}: {error}"
         raise WrongQuestion(message, f"check that `{shell_command(['python', path])}` runs") from error
@@ -57,10 +59,11 @@ def classes_in(path: str, role: str) -> dict[str, type]:
 
 
 @contextmanager
-def _importing_from(folder: Path) -> Iterator[None]:
+def _importing_from(folder: Path) -> Iterator[set[str]]:
     """Let imports find the modules in a folder, even if modules of the same names were loaded from elsewhere.
 
     The neighbours of earlier model files are hidden too: they may have been edited, or not be meant for this one.
+    The names of the folder's modules are yielded.
     """
     from pkgutil import iter_modules
 
@@ -75,7 +78,7 @@ def _importing_from(folder: Path) -> Iterator[None]:
     others = {name: sys.modules.pop(name) for name in list(sys.modules) if name.partition(".")[0] in taken}
     sys.path.insert(0, str(folder))
     try:
-        yield
+        yield names
     finally:
         sys.path.remove(str(folder))
         reloaded = earlier & sys.modules.keys()  # These stay, so that an import in a method finds the same module.

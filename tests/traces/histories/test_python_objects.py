@@ -451,6 +451,49 @@ def test_two_models_import_their_own_package_without_an_init_file(tmp_path):
     assert outcomes == ["accepted", "rejected"]
 
 
+def test_annotations_may_name_what_only_a_type_checker_imports():
+    class Limit:
+        def allows(self, amount: Real) -> Answer:  # noqa: F821
+            return amount < 5
+
+    outcomes = [finding_of(sequential_trace(("a", "allows", amount, True)), Limit).outcome for amount in (4, 5)]
+    assert outcomes == ["accepted", "rejected"]
+
+
+LAZY_IMPORTS = {
+    "module": ("lazy import lazy_rules", "lazy_rules.most()", "accepted"),
+    "name": ("lazy from lazy_rules import most", "most()", "accepted"),
+    "submodule": ("lazy import lazy_house.limits", "lazy_house.limits.MOST", "accepted"),
+    "other value": ("lazy import lazy_rules", "lazy_rules.most() + 1", "rejected"),
+    "unused": ("lazy import no_such_module\nlazy import fractions", "int(fractions.Fraction(1))", "accepted"),
+    "hidden state": ("lazy import lazy_rules", "lazy_rules.count()", "unknown"),
+}
+
+
+@pytest.mark.may_skip
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="needs lazy imports")
+@pytest.mark.parametrize("as_file", [True, False])
+@pytest.mark.parametrize("case", LAZY_IMPORTS)
+def test_a_model_may_import_lazily(case, as_file, tmp_path, monkeypatch):
+    statement, result, outcome = LAZY_IMPORTS[case]
+    (tmp_path / "lazy_house").mkdir()
+    (tmp_path / "lazy_house/limits.py").write_text("MOST = 1\n")
+    (tmp_path / "lazy_rules.py").write_text(
+        "lazy from lazy_house.limits import MOST\n"
+        "calls = []\n"
+        "def most(): return MOST\n"
+        "def count(): return calls.append(0) or len(calls)\n"
+    )
+    (tmp_path / "lazy_model.py").write_text(f"{statement}\nclass M:\n    def most(self):\n        return {result}\n")
+    for name in [name for name in sys.modules if name.startswith("lazy_")]:  # those of the other cases
+        del sys.modules[name]
+    model = f"{tmp_path}/lazy_model.py:M"
+    if not as_file:
+        monkeypatch.syspath_prepend(tmp_path)
+        model = import_module("lazy_model").M
+    assert dscheck.verify(sequential_trace(("a", "most", None, 1)), model=model).outcome == outcome
+
+
 def test_a_changed_class_attribute_is_not_the_initial_state_of_a_later_check():
     class Seen:
         items = set()  # noqa: RUF012

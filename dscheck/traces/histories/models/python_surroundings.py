@@ -16,6 +16,7 @@ from types import BuiltinMethodType, CodeType, FunctionType, MethodType, ModuleT
 from typing import Any
 from weakref import WeakKeyDictionary
 
+from dscheck.base.lazy_imports import import_if_lazy, resolved
 from dscheck.traces.events.snapshots import pickled_with
 
 _SCALARS = frozenset({type(None), bool, int, float, str, bytes})
@@ -71,9 +72,11 @@ class Surroundings:
         namespaces = [("", holder.__globals__)]
         for prefix, namespace in namespaces:
             for name in filter(namespace.__contains__, names):
-                yield f"`{prefix}{name}`", (value := namespace[name])
+                yield f"`{prefix}{name}`", (value := resolved(namespace[name]))
                 is_entered = isinstance(value, ModuleType) and self._is_own(value.__name__)
                 if is_entered and all(vars(value) is not known for _, known in namespaces):
+                    for attribute in names:
+                        import_if_lazy(f"{value.__name__}.{attribute}")
                     namespaces.append((f"{prefix}{name}.", vars(value)))
 
     def _attribute_contents(self, value: Any) -> object:
