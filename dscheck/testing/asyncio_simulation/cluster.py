@@ -1,5 +1,6 @@
 """The nodes of one run, and the interface through which a scenario declares them."""
 
+import asyncio
 from collections import ChainMap
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
@@ -22,6 +23,7 @@ from dscheck.testing.asyncio_simulation.limits import RunLimits
 from dscheck.testing.asyncio_simulation.network import ANY_ADDRESS, LOCAL_NAMES, LOCALHOST, Host
 from dscheck.testing.asyncio_simulation.nodes import Incarnation, Program, SimulatedNode
 from dscheck.testing.asyncio_simulation.sockets import Socket, SocketTable
+from dscheck.testing.asyncio_simulation.uuid_state import NEW_PROCESS, UuidState, exchange_uuid_state
 from dscheck.testing.failed_assertions import AssertionWatch
 
 Choice = tuple[str, str]  # a verb and the name of a node or packet, such as ("loss", "a>b#1")
@@ -32,6 +34,7 @@ _EPOCH_SECONDS = 1_700_000_000
 _ORIGIN_SPACING_SECONDS = 4096.0  # longer than most timeouts, and small enough to keep nanoseconds exact
 MAX_CLOCK_READS = 1_000_000  # per step
 _MAX_CONDITION_CALLS = 4_000  # per condition and step; enough for five reads of five different clocks
+_USE_EVALUATE = "call each node's code with its own clocks, as in node.evaluate(server.has_lease)"
 
 
 class Cluster:
@@ -83,6 +86,7 @@ class Cluster:
         self._scenario_signal_handlers: dict[int, Any] = {}
         self._thread_calls = thread_calls
         self._incarnations: list[Incarnation] = []
+        self._uuid_states: dict[Incarnation | None, UuidState] = {}  # None is the scenario.
 
     def add_host(self, name: str) -> Host:
         """Create a host, whose clock errors the schedule chooses."""
@@ -118,6 +122,29 @@ class Cluster:
         self.running[host.name] = incarnation
         self._incarnations.append(incarnation)
         return incarnation
+
+    def switch_to(self, node: Incarnation | None) -> None:
+        """Make a node the current one."""
+        if node is not self.current:
+            self._uuid_states[self.current] = exchange_uuid_state(self._uuid_states.get(node, NEW_PROCESS))
+            self.current = node
+
+    def evaluate[Result](self, host: Host, function: Callable[[], Result]) -> Result:
+        """Call a function as code of a node. Within a condition, its clock reads are then no longer in question."""
+        if self.network.hosts.get(host.name) is not host:
+            escape("a node object that was kept from an earlier run")
+        node, caller = self.running[host.name], self.current
+        clocks = self._planned_clocks, self._condition_clocks
+        loop = asyncio._get_running_loop()
+        self._planned_clocks, self._condition_clocks = [], None
+        self.switch_to(node)
+        asyncio._set_running_loop(node.loop)  # for `asyncio.get_running_loop().time()`
+        try:
+            return function()
+        finally:
+            asyncio._set_running_loop(loop)
+            self.switch_to(caller)
+            self._planned_clocks, self._condition_clocks = clocks
 
     def hold(self, node: Incarnation, awaited: set[str]) -> None:
         """Keep a new node from starting until each of the `awaited` nodes has been idle."""
@@ -166,15 +193,22 @@ class Cluster:
                 value = self._call_condition(condition, clocks)
             except AssertionError as error:
                 explain_assertion(error)
+                self._note_borrowed_clock(error, clocks)
                 raise
             if not value:
-                raise false_condition(condition, name_of(condition, kind, number), value=value)
+                failure = false_condition(condition, name_of(condition, kind, number), value=value)
+                self._note_borrowed_clock(failure, clocks)
+                raise failure
             if clocks and self.log.doubt is None and not self._holds_with_all_clocks(condition, clocks):
                 self.log.add_doubt(
                     f"the {name_of(condition, kind, number)} depends on which node's clock it reads, or reads it too "
-                    "often to tell; let each node read its own clock and publish the outcome, as with "
-                    "node.record(lock=..., hold=...)"
+                    f"often to tell; {_USE_EVALUATE}"
                 )
+
+    def _note_borrowed_clock(self, failure: AssertionError, clocks: list[Host]) -> None:
+        """Say so if a false condition has read the clock of one node, and those of the others differ."""
+        if clocks and len({(host.rate, host.offset) for host in self.network.hosts.values()}) > 1:
+            failure.add_note(f"the condition read every time from the clock of {clocks[0].name}; {_USE_EVALUATE}")
 
     def _call_condition(self, condition: Condition, clocks: list[Host]) -> bool | None:
         """Evaluate a condition whose first reads are from `clocks`. Leave the hosts of all its clock reads there."""
@@ -220,7 +254,7 @@ class Cluster:
         for incarnation in self._incarnations:
             incarnation.table.alive = False
         for incarnation in self._incarnations:
-            self.current = incarnation
+            self.switch_to(incarnation)
             incarnation.loop.dispose()
 
     def monotonic(self) -> float:
@@ -338,7 +372,7 @@ class SimulatedWorld:
             after: earlier nodes, or their names. This one starts once each has been idle, as a server that listens is.
 
         Returns:
-            The node, for its `ip` and `disk`. Record events through the argument of `main`.
+            The node, for its `ip`, `disk` and `evaluate`. Record events through the argument of `main`.
 
         Raises:
             ValueError: the name is in use, `after` names no earlier node, or both `finishes` and `server` are set.
@@ -367,7 +401,7 @@ class SimulatedWorld:
         It may also use `assert` and return nothing.
 
         A condition that reads a clock under `drift` or `skew` is called repeatedly, with each node's clock at each
-        read. It must keep no state, and return true each time.
+        read. It must keep no state, and return true each time. `SimulatedNode.evaluate` says whose clock is meant.
         """
         self._cluster.invariants.append(condition)
 

@@ -8,7 +8,6 @@ import asyncio
 import random
 import sys
 import threading
-import uuid
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import cache
@@ -17,6 +16,7 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from dscheck.host.interpreter import gc_paused
+from dscheck.testing.asyncio_simulation.uuid_state import NEW_PROCESS, exchange_uuid_state
 
 
 class Escape(BaseException):
@@ -52,9 +52,7 @@ def activated(run: Any, seed: int) -> Iterator[None]:
     with ExitStack() as undo:
         undo.callback(random.setstate, random.getstate())
         random.seed(seed)
-        # Without libuuid, or with arguments, `uuid1` never goes back behind the timestamp that it last used.
-        undo.callback(setattr, uuid, "_last_timestamp", vars(uuid)["_last_timestamp"])
-        vars(uuid)["_last_timestamp"] = None
+        undo.callback(exchange_uuid_state, exchange_uuid_state(NEW_PROCESS))
         undo.enter_context(gc_paused())  # Finalizers of cyclic garbage would run at unrepeatable moments.
         undo.callback(sys.set_asyncgen_hooks, *sys.get_asyncgen_hooks())
         undo.enter_context(run.assertions.active())

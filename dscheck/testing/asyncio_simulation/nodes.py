@@ -4,12 +4,13 @@ import math
 from collections.abc import Awaitable, Callable
 from contextvars import Context
 from enum import Enum
+from inspect import iscoroutinefunction
 from typing import Any
 
 from dscheck.base.record import record
 from dscheck.base.wording import listed
 from dscheck.testing.asyncio_simulation.event_loop import SteppedLoop
-from dscheck.testing.asyncio_simulation.isolation import place_of_task
+from dscheck.testing.asyncio_simulation.isolation import active_run, place_of_task
 from dscheck.testing.asyncio_simulation.sockets import SocketTable
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.recorder import text_of_name, text_of_role
@@ -52,6 +53,22 @@ class SimulatedNode:
     def action(self, name: str, /, **args: Any) -> None:
         """Record that the node takes an action of the spec. Call this before the action's messages are sent."""
         self.record(action=name, args=args)
+
+    def evaluate[Result](self, function: Callable[[], Result]) -> Result:
+        """Call a function with this node's clocks, and return its result.
+
+        A condition needs this for code that reads the time, as in `node.evaluate(server.has_lease)`.
+
+        Raises:
+            TypeError: `function` is not callable, or is async.
+            RuntimeError: no run is in progress.
+        """
+        if not callable(function) or iscoroutinefunction(function):
+            raise TypeError("evaluate needs a plain function: pass `server.has_lease`, not `server.has_lease()`")
+        if (run := active_run()) is None:
+            raise RuntimeError("a node has clocks only during its run; call evaluate in world.always or world.at_end")
+        result: Result = run.evaluate(self._table.host, function)
+        return result
 
     async def operation[Result](
         self, function: str, value: Any, awaitable: Awaitable[Result], *, key: Any = None

@@ -151,7 +151,7 @@ class Scheduler:
         if not (self.is_quiescent() or cluster.legacy_replay):
             self._network.now = max(last_event, self._limits.until)
         # If all nodes were paused from the start, a condition must still read their clocks and not the scenario's.
-        cluster.current = cluster.current or next(iter(cluster.running.values()))
+        cluster.switch_to(cluster.current or next(iter(cluster.running.values())))
         try:
             cluster.require(cluster.final_conditions, "final condition")
         finally:
@@ -321,7 +321,7 @@ class Scheduler:
     # Effects
 
     def _turn(self, node: Incarnation) -> None:
-        self._cluster.current = node
+        self._cluster.switch_to(node)
         if node.paused_until is not None:
             self._cluster.log.add_state(node.host.name, "continues")
         try:
@@ -335,7 +335,7 @@ class Scheduler:
         self._network.in_flight.remove(packet)
         target = self._cluster.running[packet.target.name]
         if packet.kind == "job":
-            self._cluster.current = target
+            self._cluster.switch_to(target)
             packet.deliver(packet)
             self._after_user_code(target)
         elif packet.blocked_until <= self._network.now + self._rounding:
