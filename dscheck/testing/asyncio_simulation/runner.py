@@ -16,6 +16,7 @@ from dscheck.testing.asyncio_simulation.isolation import Escape, activated, is_u
 from dscheck.testing.asyncio_simulation.journal import Entry, Journal
 from dscheck.testing.asyncio_simulation.limits import RunLimits
 from dscheck.testing.asyncio_simulation.network import Network
+from dscheck.testing.asyncio_simulation.notes import Inherent
 from dscheck.testing.asyncio_simulation.output import Output, release
 from dscheck.testing.asyncio_simulation.scheduler import Scheduler
 from dscheck.testing.asyncio_simulation.stand_ins.object_hashes import object_hashes
@@ -281,7 +282,7 @@ class Runner:
                     cluster.separate_origins()
                 error = _error_of(scheduler.run)
                 if cluster.network.slow_links:
-                    log.caveats.add("packets faster than `delay` on a link whose round trips do not end")
+                    log.caveats.add(Inherent("packets faster than `delay` on a link whose round trips do not end"))
                 # Cleaning up is not part of the run, so everything is copied before it.
                 run = Run(
                     schedule=replace(schedule, deviations=tuple(chooser.deviations)),

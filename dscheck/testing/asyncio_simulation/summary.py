@@ -2,6 +2,7 @@
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
+from dscheck.testing.asyncio_simulation.notes import Inherent
 from dscheck.testing.asyncio_simulation.output import Output
 from dscheck.testing.asyncio_simulation.runner import Run, Runner
 
@@ -158,10 +159,14 @@ class Summary:
             place = "".join(f"; {line.strip()}" for line in self.first_use.splitlines()[3:4])
             notes.append(f"not explored: what only one run did, such as filling a cache on first use{place}")
         if self._shared_origin:
-            notes.append("monotonic clocks: one origin for all hosts, because the scenario or a condition reads one")
+            notes.append(
+                "monotonic clocks: one origin for all hosts, because the scenario or a condition reads one; "
+                "to test separate origins, read it through node.evaluate"
+            )
         if runner.ignored_modules:
             notes.append(f"discarded assertions ignored in: {', '.join(runner.ignored_modules)}")
-        return notes + [f"not simulated: {caveat}" for caveat in sorted(self._caveats)]
+        notes += (type(caveat)(f"not simulated: {caveat}") for caveat in sorted(self._caveats))
+        return sorted(notes, key=lambda note: isinstance(note, Inherent))
 
 
 def _verbs_of(run: Run) -> set[str]:

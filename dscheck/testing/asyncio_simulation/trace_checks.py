@@ -21,8 +21,9 @@ from dscheck.api.keyword_advice import with_keywords
 from dscheck.base.record import record
 from dscheck.conformance.event_classes import NATIVE_FIELDS
 from dscheck.testing.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record
+from dscheck.testing.asyncio_simulation.notes import Inherent
 from dscheck.testing.asyncio_simulation.unchecked_fields import STATE_FIELDS, UncheckedFields
-from dscheck.traces.account import Cause, UnreadFields
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, UnreadFields
 from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
 from dscheck.traces.doubt_names import DOUBT_NAMES
 from dscheck.traces.doubts import concluded
@@ -141,6 +142,20 @@ def _with_all_nodes_seen(trace: Trace, finding: TraceFinding) -> TraceFinding:
     if _kinds_of(finding) == {FindingKind.ONE_NODE} and not has_separate_locks and not finding.doubts:
         return replace(finding, outcome=TraceOutcome.ACCEPTED)
     return finding
+
+
+def _inherent_assumptions(result: TraceResult) -> tuple[str, ...]:
+    """Return what conformance says about the gaps of a log, and about the scope of the spec.
+
+    A simulation always hides its deliveries, and `UncheckedFields` names what was recorded in vain.
+    """
+    return tuple(
+        text
+        for finding in result.findings
+        if finding.check == CONFORMANCE
+        for text in finding.assumptions
+        if isinstance(text, Assumption) and text.kind in (AssumptionKind.COMPLETENESS, AssumptionKind.SCOPE)
+    )
 
 
 class TraceChecks:
@@ -338,14 +353,17 @@ class TraceChecks:
         findings = tuple(_with_all_nodes_seen(trace, finding) for finding in result.findings)
         return self._verdict(replace(result, findings=findings))
 
-    def _note(self, text: str) -> None:
-        self._assumptions.setdefault(re.sub(r"(`[^\W\d]\w*`)|\d+|Example: .*", r"\1", text), text.replace("\n", " "))
+    def _note(self, text: str, *, is_inherent: bool = False) -> None:
+        key = re.sub(r"(`[^\W\d]\w*`)|\d+|Example: .*", r"\1", text)
+        line = text.replace("\n", " ")
+        self._assumptions.setdefault(key, Inherent(line) if is_inherent else line)
 
     def _verdict(self, result: TraceResult) -> Verdict:
         # A log has many fields that nobody means to check, but a scenario records each one for a check.
         unread = [note for note in result.notes if isinstance(note, UnreadFields)]
+        inherent = _inherent_assumptions(result)
         for text in (*with_sorted_notes(result).assumptions, *unread):
-            self._note(with_keywords(text, "settings"))
+            self._note(with_keywords(text, "settings"), is_inherent=text.endswith(inherent))
         unknown = doubt = None
         for finding in result.findings:
             if finding.outcome is TraceOutcome.REJECTED:

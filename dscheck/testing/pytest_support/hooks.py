@@ -179,7 +179,9 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     if assumed:
         from dscheck.report.text.assumptions import Caveat, merge_equal
 
-        for caveat in merge_equal(Caveat(name, text) for name, text in assumed):
+        first: dict[str, str] = {}  # Notes that differ only in their examples are the same.
+        notes = dict.fromkeys((name, first.setdefault(text.partition(" Example: ")[0], text)) for name, text in assumed)
+        for caveat in merge_equal(Caveat(name, text) for name, text in notes):
             terminalreporter.write_line(f"dscheck: {caveat}")
     cached = sum(_cached_at(report) is not None for report in passed)
     if cached:

@@ -144,11 +144,15 @@ def test_an_unreached_value_is_no_doubt_if_the_invariant_forbids_it(text, exit_c
     assert report.exit_code() == exit_code, report.text
 
 
-@pytest.mark.parametrize(("guard", "exit_code"), [("st == idle and turn == 1", 3), ("st == waiting and turn == 1", 0)])
-def test_two_processes_that_both_never_enter_are_in_doubt(guard, exit_code):
+@pytest.mark.parametrize(
+    ("guard", "next_turn", "exit_code"),
+    [("st == idle and turn == 1", 2, 3), ("st == waiting and turn == 1", 1, 3), ("st == waiting and turn == 1", 2, 0)],
+)
+def test_two_processes_are_in_doubt_unless_both_enter(guard, next_turn, exit_code):
     body = "    var st: idle | waiting | cs = idle\n    action ask when st == idle and turn == 0:\n"
     body += "        st = waiting\n    action enter when GUARD:\n        st = cs\n"
     first = body.replace("GUARD", guard).replace("st = waiting", "st = waiting\n        turn = 1")
+    first += f"    action leave when st == cs:\n        st = idle, turn = {next_turn}\n"
     second = body.replace("GUARD", "turn == 2")
     text = f"protocol Pair\nshared var turn: 0..2 = 0\nprocess A:\n{first}process B:\n{second}"
     report = dscheck.check_text(f"{text}invariant mutex: not (A.st == cs and B.st == cs)\n")

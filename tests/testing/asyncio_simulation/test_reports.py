@@ -154,3 +154,31 @@ def test_nondeterminism_is_reported_with_its_location(action, phrase):
         SimulationUnknown, match=rf"(?s)\(run a\), at 1 s.*{phrase}\n  at \S*test_reports.py:\d+ in <lambda>"
     ):
         explore_node(main)
+
+
+@pytest.mark.second_tier
+def test_pytest_prints_a_note_once_and_only_if_the_user_can_act_on_it(pytester):
+    pytester.makefile(".dsc", idle="protocol Idle\nprocess A:\n    action go: pass\n    action rest: pass\n")
+    pytester.makepyfile(
+        """
+        import asyncio, pytest, dscheck
+
+        def notes(act, **options):
+            async def main(node):
+                await asyncio.to_thread(int)
+                act(node)
+
+            return str(dscheck.assert_explored(lambda world: world.node("A", main), samples=0, **options).notes)
+
+        @pytest.mark.parametrize("key", [1, 2])
+        def test_field(key):
+            assert "thread switches" in notes(lambda node: node.record(role="leader", term=1, key=key))
+
+        def test_spec():
+            assert "rest" in notes(lambda node: node.action("go"), spec="idle.dsc", hidden="rest")
+        """
+    )
+    result = pytester.runpytest_inprocess("-k", "test_field or test_spec")
+    result.assert_outcomes(passed=3)
+    (note,) = (line for line in result.outlines if line.startswith("dscheck: "))
+    assert "`key`" in note
