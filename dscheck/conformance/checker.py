@@ -37,17 +37,20 @@ from dscheck.conformance.event_translation import EventTranslator
 from dscheck.conformance.free_clocks import FreeClockSteps, recorded_timestamps
 from dscheck.conformance.grouping import GroupedSteps, group_steps
 from dscheck.conformance.independence import shared_variables
+from dscheck.conformance.inferred_steps import expected_rules, without_implied
 from dscheck.conformance.moves import NO_HABITS, Habits, Moves, UnseenSteps
 from dscheck.conformance.name_matching import (
     UnknownName,
     argument_names,
     match_nodes,
+    messages_named,
     numbered_nodes,
     require_distinct,
     require_known_peers,
     rules_named,
     with_silent_nodes,
 )
+from dscheck.conformance.pending_sends import required_sends
 from dscheck.conformance.properties import Properties
 from dscheck.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
 from dscheck.conformance.rejections.findings import NAME, rejected
@@ -56,6 +59,7 @@ from dscheck.conformance.timed.observability import is_time_observable
 from dscheck.conformance.timed.settings import TimeSettings
 from dscheck.conformance.validation import Validation
 from dscheck.host.interpreter import gc_paused
+from dscheck.host.terminal import shell_command
 from dscheck.language.rules.templates import Template
 from dscheck.model_checking.engines.recordable_steps import Actor, Steps, channels_of, messages_between
 from dscheck.model_checking.model.analysis.read_sets import read_by
@@ -73,6 +77,7 @@ from dscheck.traces.events.packed_events import sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
     DURATIONS,
+    INFERRED,
     UNLOGGED,
     UNPRINTED,
     TraceFinding,
@@ -92,6 +97,8 @@ from dscheck.traces.wording.event_descriptions import listed_values
 EFFORT = 50_000
 _UNPRINTED_EFFORT = 10_000  # Hidden steps make each state more expensive.
 _UNSEEN_EFFORT = 3_000
+_ADVICE_EFFORT = 2_000
+_WITHHELD = "withheld"  # in the data of an interim finding, the names of the steps that its sends may not imply
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
 _DECLARED_ROLES = ("variable", "shared")
@@ -108,6 +115,7 @@ class _Problem:
         distinct: the first event of each of their classes.
         unseen: the process sets whose deliveries, timeouts and fair actions are hidden if they would leave no line.
         has_all_logs: a process set without events has printed nothing. Otherwise its log may be missing.
+        implies_any_step: a send may imply even an action that the trace is expected to record.
     """
 
     trace: Trace
@@ -126,6 +134,8 @@ class _Problem:
     declarations: Sequence[Template]
     ending: Ending | None
     time: TimeSettings | None
+    names_all_steps: bool
+    implies_any_step: bool = False
     unseen: Collection[str] = ()
     has_all_logs: bool = False
 
@@ -153,6 +163,7 @@ def conforms(
     declarations: Sequence[Template] = (),
     ending: Ending | None = None,
     time: TimeSettings | None = None,
+    names_all_steps: bool = False,
     keeps_run: bool = False,
 ) -> TraceFinding:
     """Validate a trace against a spec.
@@ -173,6 +184,8 @@ def conforms(
         declarations: the templates that have an `as`.
         ending: how to examine the end of the run; None to skip that.
         time: how to compare the timestamps with the durations, for a system that notes them; None to ignore time.
+        names_all_steps: every action and message has an event, unless it is hidden or ignored. Otherwise only those do
+            that some event names; see `inferred_steps`.
         keeps_run: leave the `WorkingData` in a rejection, for the runner.
     """
     classes = EventClasses(trace.events, _names_of_values(system))
@@ -200,14 +213,36 @@ def conforms(
         ending = replace(ending, waived=frozenset(waived))
     problem = _Problem(
         trace, steps, nodes or {}, words or {}, hidden, sends_only, invariants,
-        effort, classes, chosen, list(distinct.values()), habits, ignored, declarations, ending, time,
+        effort, classes, chosen, list(distinct.values()), habits, ignored, declarations, ending, time, names_all_steps,
     )  # fmt: skip
     unread = [*unapplied, *unread_fields(classes, system, ignored, is_declared=Fact.DECLARED in trace.edges.facts)]
     try:
-        finding = _with_unseen_deliveries(problem, unread)
+        finding = _with_advice_to_hide(problem, unread)
     except UnknownName as error:
         return unknown(NAME, FindingKind.UNKNOWN_NODE, error.doubt)
     return finding if keeps_run else with_working_data(finding, None)
+
+
+def _with_advice_to_hide(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
+    """Validate a trace. If it is rejected only because its sends imply no unrecorded step, name that `--hidden`."""
+    finding = _with_unseen_deliveries(problem, unread)
+    data = dict(finding.data)
+    withheld = data.pop(_WITHHELD, ())
+    finding = replace(finding, data=data)
+    if not withheld or finding.outcome is not TraceOutcome.REJECTED:
+        return finding
+    lenient = replace(problem, implies_any_step=True, effort=min(problem.effort, _ADVICE_EFFORT))
+    other = _with_unseen_deliveries(lenient, unread)
+    if other.outcome is TraceOutcome.REJECTED:
+        # If it is about the same send, it also says why those steps cannot have made it.
+        is_same_send = {one.place for one in finding.events} <= {one.place for one in other.core}
+        return other if is_same_send or other.counts.get("explained") == finding.counts.get("explained") else finding
+    inferred = other.data[INFERRED] if other.outcome is TraceOutcome.ACCEPTED else {}
+    if not (needed := [name for name in inferred if name in withheld]):
+        return finding
+    steps = listed_values([f"`{name}`" for name in needed])
+    options = shell_command([word for name in needed for word in ("--hidden", name)])
+    return replace(finding, reason=f"{finding.reason}\nIf the program takes {steps} without a line, pass {options}.")
 
 
 def _with_unseen_deliveries(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -408,8 +443,10 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         hidden -= _needless_discards(system)
     if isinstance(problem.steps, FreeClockSteps):
         problem.steps.use_numbers(recorded_timestamps(system, problem.distinct), matcher.names.actors)
+    withheld = _withheld_rules(problem, grouped, hidden)
+    narrowed = without_implied(grouped, withheld)
     results = []
-    for reading in readings(problem.steps, grouped, hidden):
+    for reading in readings(problem.steps, narrowed, hidden):
         counting = unrecorded_counting(problem.steps, reading.steps.values())
         results.append(_validate_steps(problem, matcher, _with_circumstances(problem, reading), hidden | counting))
         if results[-1].outcome is TraceOutcome.ACCEPTED:
@@ -418,6 +455,8 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
     if finding.outcome is not TraceOutcome.ACCEPTED and finding is not (first := results[0]):
         reason = f"{finding.reason}\nThis assumes that deliveries of votes are unrecorded. Otherwise:\n{first.reason}"
         finding = replace(finding, reason=reason)
+    if narrowed is not grouped:
+        finding = replace(finding, data={**finding.data, _WITHHELD: {system.rules[at].name for at in withheld}})
     if finding.kind == FindingKind.NO_SUCH_NAME and not _names_a_step(grouped):
         return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
     if "event" in finding.data and (doubt := matcher.ids.doubt_about(trace.events[finding.data["event"]])):
@@ -438,6 +477,37 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         assumptions.append(Assumption(AssumptionKind.SCOPE, text))
         finding = replace(finding, data={**finding.data, "not_compared": not_compared})
     return assuming(finding, *assumptions)
+
+
+def _withheld_rules(problem: _Problem, grouped: GroupedSteps, hidden: frozenset[int]) -> frozenset[int]:
+    """Return the actions and timeouts that happen only where an event names them."""
+    if problem.implies_any_step:
+        return frozenset()
+    system = problem.steps.system
+    ignored = {at for name in _ignored_names(problem) for at in rules_named(system, name)}
+    return expected_rules(system, grouped, names_all_steps=problem.names_all_steps) - hidden - ignored
+
+
+def _required_sends(
+    problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int]
+) -> frozenset[tuple[str, str]]:
+    """Return the pairs of a process set and a kind of message that is only sent where an event says so."""
+    if problem.sends_only or problem.trace.header.gaps:
+        return frozenset()
+    system = matcher.system
+    if not problem.names_all_steps:
+        return required_sends(system, grouped)
+    # A message whose handler runs has been sent, whether or not it has a line.
+    taken = hidden.union(*{step.rules for step in grouped.steps.values()})
+    handled = {system.rules[at].about for at in taken if system.rules[at].kind in _HANDLER_KINDS}
+    ignored = {kind for name in _ignored_names(problem) for kind in messages_named(name, matcher.kinds)}
+    return required_sends(system, grouped, matcher.kinds.keys() - handled - ignored)
+
+
+def _ignored_names(problem: _Problem) -> list[str]:
+    """Return the ignored steps and messages as the spec calls them."""
+    names = (name.removeprefix("send ").removeprefix("internal ") for name in problem.ignored)
+    return [problem.words.get(name, name) for name in names]
 
 
 def _with_circumstances(problem: _Problem, grouped: GroupedSteps) -> GroupedSteps:
@@ -514,6 +584,7 @@ def _validate_steps(
         habits=problem.habits,
         unseen=unseen,
         postponable=postponable_actions(system, _without_log(problem, matcher)),
+        required=_required_sends(problem, matcher, grouped, hidden),
     )
     end_check = _end_check(problem, grouped, moves, properties, initial)
     time = _time_settings(problem, grouped, moves)
@@ -551,6 +622,8 @@ def _validate_steps(
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in gaps]
     assumptions += limitations(*_unchecked(system))
     tested = f"{counted(len(grouped.steps), 'step')} of {system.protocol}: {', '.join(compared)}"
+    if inferred := finding.data[INFERRED]:
+        tested += f"; inferred: {', '.join(f'{times:,} `{name}`' for name, times in inferred.items())}"
     of_search = (one for one in finding.assumptions if isinstance(one, Assumption))
     return accepted(
         NAME,

@@ -16,7 +16,7 @@ from dscheck.conformance.deferred_sends import SendLedger, initial_ledgers
 from dscheck.conformance.free_clocks import FreeClockSteps
 from dscheck.conformance.grouping import GroupedSteps
 from dscheck.conformance.message_tags import MessageTags, Tags
-from dscheck.conformance.pending_sends import PendingSends, renumbered
+from dscheck.conformance.pending_sends import SPONTANEOUS_KINDS, PendingSends, renumbered
 from dscheck.conformance.quorum_deliveries import NO_VOTES, RecordedDeliveries, Votes, is_bypassed
 from dscheck.conformance.sending_rules import SendingRules
 from dscheck.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS, StepMatcher
@@ -102,6 +102,7 @@ class Moves:
         sends_only: whether a send event may come any time after the step that sent the message.
         unseen: those of the hidden rules that need an event for some of their transitions.
         postponable: the hidden rules that need not send a message while an equal one is in flight.
+        required: the pairs of a process set and a kind of message whose sends have events.
     """
 
     def __init__(
@@ -115,9 +116,11 @@ class Moves:
         habits: Habits = NO_HABITS,
         unseen: UnseenSteps | None = None,
         postponable: Collection[int] = (),
+        required: Collection[tuple[str, str]] = (),
     ) -> None:
         self.habits = habits
-        self.pending = PendingSends(steps.system, grouped.steps) if habits.interleaves_sends else None
+        self.required = required
+        self.pending = PendingSends(steps.system, grouped.steps, required) if habits.interleaves_sends else None
         self._sending_rules = SendingRules(matcher, grouped.steps.values())
         crashes = frozenset(at for at, rule in enumerate(steps.system.rules) if rule.kind == "crash")
         self.silent_crashes = crashes if habits.omits_crashes else frozenset()
@@ -261,7 +264,7 @@ class Moves:
         state = source.state
         mine = tuple(sent for sent in source.unrecorded if sent.sender == item.actor)
         others = tuple(sent for sent in source.unrecorded if sent.sender != item.actor)
-        may_follow = [sent for sent in mine if sent.is_remaining or self.habits.delays_first_send]
+        may_follow = [sent for sent in mine if sent.is_required or self._may_be_late(sent)]
         if item.first.event.kind != "recv":  # Only a handler thread gets between `leaves` and `replies to all`.
             may_follow = [sent for sent in may_follow if not sent.reaches_nobody]
         for arrival, step in self.possible(item, state):
@@ -284,6 +287,13 @@ class Moves:
                         self._successor(item, item.actor, step.successor, (*others, *kept), left, named, votes),
                         passed,
                     )
+
+    def _may_be_late(self, sent: SentMessage) -> bool:
+        """Return whether an event may record a message after its sender has taken another step."""
+        if sent.is_remaining or self.habits.delays_first_send:
+            return True
+        # Another thread may record a delivery between an action and its send. A late reply has `step_of`.
+        return sent.is_required and self.steps.system.rules[sent.rule].kind in SPONTANEOUS_KINDS
 
     def _is_fault(self, step: Transition) -> bool:
         return self.steps.system.rules[step.rule].kind in ("crash", "recover")
@@ -456,7 +466,8 @@ class Moves:
     ) -> Iterator[tuple[_Sent, Tags]]:
         """Yield the unmatched messages and the tags, once for each choice of what a send event records."""
         assert event.message is not None
-        matching = [one for one in sent if self.matcher.is_sent(event, one)]
+        in_time = (one for one in sent if not one.is_overtaken or self._may_be_late(one))
+        matching = [one for one in in_time if self.matcher.is_sent(event, one)]
         receivers = set() if link is None or event.message.peer else {receiver for receiver, _ in link.tickets}
         if not event.is_broadcast:
             matching = [one for one in matching if one.receiver in receivers] or matching

@@ -11,11 +11,12 @@ from bisect import bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from itertools import count
+from itertools import count, product
 
 from dscheck.conformance.absences import fault_of
 from dscheck.conformance.candidates import kinds_sent
-from dscheck.conformance.constraints import RecordedStep, SentMessage
+from dscheck.conformance.constraints import MessagePattern, RecordedStep, SentMessage
+from dscheck.conformance.grouping import GroupedSteps
 from dscheck.model_checking.engines.recordable_steps import Actor, Process, channels_of
 from dscheck.model_checking.model.analysis.read_sets import written_by
 from dscheck.model_checking.model.layout import State
@@ -26,6 +27,50 @@ from dscheck.traces.events.packed_events import marks_of, times_of
 
 _Route = tuple[Actor, Actor, str | None]  # a sender, a receiver and a kind of message; None where it is not recorded
 _MAX_ATTEMPTS = 16  # optional messages of one route that may be pending together
+SPONTANEOUS_KINDS = ("action", "timeout")  # of the rules that no message causes
+
+
+def required_sends(
+    system: System, grouped: GroupedSteps, expected_kinds: Collection[str] = ()
+) -> frozenset[tuple[str, str]]:
+    """Return the pairs of a process set and a kind of message for which a trace records every send.
+
+    Args:
+        expected_kinds: the kinds that would have lines, even if the trace has none.
+    """
+    sends: Counter[_Route] = Counter()
+    deliveries: Counter[_Route] = Counter()
+    unlinked = Counter(step.index for index, step in grouped.steps.items() if index not in grouped.links.linked)
+    for index, times in unlinked.items():
+        step = grouped.steps[index]
+        if (pattern := step.first.message) is not None and not pattern.is_send:
+            deliveries.update(dict.fromkeys(_routes(step.actor, pattern), times))
+    for index, times in Counter(step.index for step in grouped.steps.values()).items():
+        step = grouped.steps[index]
+        for event in (step.first, *step.sends):
+            if event.message is not None and event.message.is_send:
+                sends.update(dict.fromkeys(_routes(step.actor, event.message), times))
+    # More deliveries than sends show that some wording of the send is not declared, or that the log is cut.
+    partly_logged = {
+        route[2] for route, times in deliveries.items() if times > sum(sends[one] for one in _covering(route, sends))
+    }
+    required = {(sender[0], kind) for sender, _, kind in sends if sender and kind and kind not in partly_logged}
+    mentioned = {kind for _, _, kind in (*sends, *deliveries)}
+    if None not in mentioned:
+        required.update(product(system.processes, set(expected_kinds) - mentioned))
+    return frozenset(required)
+
+
+def _routes(actor: Actor, pattern: MessagePattern) -> list[_Route]:
+    sender, receiver = (actor, pattern.peer) if pattern.is_send else (pattern.peer, actor)
+    return [(sender, receiver, kind) for kind in pattern.kinds or (None,)]
+
+
+def _covering(route: _Route, sends: Collection[_Route]) -> list[_Route]:
+    """Return the routes of the send events that may record a message."""
+    sender, receiver, kind = route
+    senders = {sender} if sender else {one for one, _, _ in sends}
+    return [one for one in set(product(senders, (receiver, None), (kind, None))) if one in sends]
 
 
 class PendingSends:
@@ -33,40 +78,40 @@ class PendingSends:
 
     Args:
         steps: the recorded steps in program order, by the index of their first event.
+        required: the result of `required_sends`.
     """
 
-    def __init__(self, system: System, steps: Mapping[int, RecordedStep]) -> None:
+    def __init__(
+        self, system: System, steps: Mapping[int, RecordedStep], required: Collection[tuple[str, str]] = ()
+    ) -> None:
         self._positions = {index: position for position, index in enumerate(steps)}
         self._sends: defaultdict[_Route, list[int]] = defaultdict(list)  # their positions
         self._last_crash: dict[Actor, int] = {}
-        deliveries: Counter[_Route] = Counter()
+        deliveries: set[_Route] = set()
         for position, step in enumerate(steps.values()):
             if fault_of(system, step):
                 self._last_crash[step.actor] = position
             for pattern in filter(None, (event.message for event in (step.first, *step.sends))):
-                for kind in pattern.kinds or (None,):
+                for route in _routes(step.actor, pattern):
                     if pattern.is_send:
-                        self._sends[step.actor, pattern.peer, kind].append(position)
+                        self._sends[route].append(position)
                     else:
-                        deliveries[pattern.peer, step.actor, kind] += 1
+                        deliveries.add(route)
         self._sent_kinds = {kind for _, _, kind in self._sends}
         self._mentioned = self._sent_kinds.union(kind for _, _, kind in deliveries)
         self._system = system
         self._steps = steps
         self._has_deliveries = bool(deliveries)
-        # More deliveries than sends show that some wording of the send is not declared, or that the log is cut.
-        partly_logged = {route[2] for route, times in deliveries.items() if times > self._count(route, after=-1)}
-        self._fully_logged = {  # pairs of a type of process and a kind of message
-            (sender[0], kind) for sender, _, kind in self._sends if sender and kind not in partly_logged
-        }
+        self._fully_logged = required
 
     def _count(self, route: _Route, *, after: int) -> int:
         """Count the send events beyond a position that may record a message."""
-        sender, receiver, kind = route
-        senders = {sender} if sender else {one for one, _, _ in self._sends}
-        routes = {(one, to, name) for one in senders for to in (receiver, None) for name in (kind, None)}
-        found = (self._sends[one] for one in routes if one in self._sends)
+        found = (self._sends[one] for one in _covering(route, self._sends))
         return sum(len(positions) - bisect_right(positions, after) for positions in found)
+
+    def records_sends_of(self, kind: str) -> bool:
+        """Return whether some event sends a kind of message."""
+        return kind in self._sent_kinds
 
     def of_step(self, item: RecordedStep, sent: Iterable[SentMessage], first_number: int) -> tuple[SentMessage, ...]:
         """Number the messages of a step after those that are pending, and mark the required ones."""

@@ -536,7 +536,7 @@ def test_multicast_to_nobody_matches_only_a_step_that_executes_it(verify, body, 
     tiered(
         [
             ("0 tells true", "accepted"),
-            ("1 sends Job to 0; 0 got Job from 1; 0 tells true", "accepted"),
+            ("1 asks; 1 sends Job to 0; 0 got Job from 1; 0 tells true", "accepted"),
             ("0 tells true; 0 tells true", "rejected"),
             default("0 rests; 0 tells true", "rejected"),
             default("0 news; 1 tells true", "rejected"),

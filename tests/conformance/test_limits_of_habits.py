@@ -144,6 +144,7 @@ CRASHES = habits(omits_crashes=True)
 OMITS = habits(delays_first_send=True, omits_steps=True)
 CLOCKS = habits(has_own_clocks=True)
 SENDS_ONLY = {"sends_only": True, "ending": Ending(is_finished=True)}
+LATE_REPLY = "hub tell, hub tell, a recv Note hub, a recv Note hub, a send Ack hub, a send Ack hub"
 TO_BOTH = "hub send Note a, hub send Note b"
 ONLY_TO_A = "hub send Note a, hub rest"
 PINGED = "a ping, hub recv Ping a"
@@ -169,8 +170,9 @@ CASES = {
     ),
     # Pending sends
     "step between two sends": (MORTAL, f"{ONLY_TO_A}, hub send Note b", PLAIN, "accepted"),
-    "step before the first send": (ONCE, f"hub tell, hub rest, {TO_BOTH}", PLAIN, "rejected"),
-    "step before a delayed first send": (ONCE, f"hub tell, hub rest, {TO_BOTH}", DELAYS, "accepted"),
+    "step before the first send": (ONCE, f"hub tell, hub rest, {TO_BOTH}", PLAIN, "accepted"),
+    "step before a reply": (ANSWERED, LATE_REPLY, PLAIN, "rejected"),
+    "step before a delayed reply": (ANSWERED, LATE_REPLY, DELAYS, "accepted"),
     "send after a crash": (MARKED, "hub send Note a, hub crash, hub recover, hub send Note b", PLAIN, "rejected"),
     "send after a hidden crash": (
         MARKED,

@@ -94,7 +94,7 @@ def call(asker, peer, request="", reply=""):
         (f"{call('n0', 'n1')}, n0 send Request n2, n0 does enter", False, "rejected"),
         (f"{call('n0', 'n1')}, {call('n0', 'n2')}, n0 send Request n1", False, "rejected"),
         (call("n0", "n1"), True, "rejected"),
-        (call("n0", "n1"), False, "accepted"),
+        (call("n0", "n1"), False, "rejected"),
         ("n0 send Request n1, n1 recv Request n0", True, "accepted"),
     ],
 )

@@ -141,7 +141,7 @@ def test_a_late_reply(tmp_path, cause, sends_only, ok):
     reply = ("Desk", "Guest[0]", "Yours")
     log.receive("Guest[0]", log.send(*reply) if cause is None else log.reply(*reply, to=wants[cause]))
     log.save(tmp_path / "log.jsonl")
-    report = dscheck.verify(tmp_path / "log.jsonl", tmp_path / "seat.dsc", sends_only=sends_only)
+    report = dscheck.verify(tmp_path / "log.jsonl", tmp_path / "seat.dsc", sends_only=sends_only, hidden="ask")
     assert report.ok == ok, str(report)
 
 

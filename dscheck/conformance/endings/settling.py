@@ -88,7 +88,7 @@ class Settling:
             recorded = self.recordable.recorded.sends
             unsent = [one for one in end.ledger.pending if (one.sender[0], one.message[0]) in recorded]
         else:
-            unsent = [one for one in end.unrecorded if one.is_required and self._moves.habits.omits_steps]
+            unsent = [one for one in end.unrecorded if one.is_required]
         down = self.down(end.state)
         return [one for one in unsent if one.sender != one.receiver and down.isdisjoint(one.ends)]
 

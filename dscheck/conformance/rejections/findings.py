@@ -149,6 +149,8 @@ def _explain_missing_send(
         refusal.lines.append(f"that is if {text.process(missing.receiver)} has crashed, which no line says")
     elif missing.receiver in assumed_up(search, source):
         refusal.lines.append(up_by_assumption(text.process(missing.receiver)))
+    if not moves.pending.records_sends_of(kind := missing.message[0]):
+        refusal.lines.append(f"if the program sends `{kind}` without a line, pass --ignore {kind}")
     roles = [*refusal.roles.items(), (item.index, f"continues without {missing.message[0]}")]
     send = None if item.is_lone_send else next(later_sends(search, source, item), None)
     if send and send.first.message and send.first.message.peer == missing.receiver:

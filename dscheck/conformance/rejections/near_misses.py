@@ -15,6 +15,7 @@ from dscheck.conformance.explaining.enabling_steps import Condition
 from dscheck.conformance.explaining.spec_text import MAX_VALUES, recorded_text
 from dscheck.conformance.free_clocks import FreeClockSteps
 from dscheck.conformance.moves import Configuration, Moves, delivery_of
+from dscheck.conformance.pending_sends import SPONTANEOUS_KINDS
 from dscheck.conformance.quorum_deliveries import is_bypassed
 from dscheck.conformance.rejections.branches import decisions
 from dscheck.model_checking.engines.recordable_steps import Process, process_set
@@ -120,6 +121,8 @@ class NearMisses:
     def all(self, *, follows_handler: bool = False) -> list[NearMiss]:
         """Return an explanation for each candidate step. If a send `follows_handler`, no delivery is missing."""
         misses = [NearMiss((_Rank.NOTHING,), ())] if follows_handler else list(self._unrecorded_delivery())
+        if not self._known:
+            misses += self._unrecorded_sender()
         if not (misses or self._known):
             return [self._no_such_step()]
         misses += self._previous_sends()
@@ -175,6 +178,18 @@ class NearMisses:
         return [
             at for at, sent in enumerate(kinds_sent(self._matcher.system)) if self._kinds & sent and not rules[at].torn
         ]
+
+    def _unrecorded_sender(self) -> list[NearMiss]:
+        """Explain a send whose step needs a line of its own."""
+        first, actor = self._item.first, self._item.actor
+        if first.event.kind != "send" or first.rules is not None or actor is None or self._item.is_torn:
+            return []
+        rules = (self._system.rules[at] for at in self._sending_rules())
+        own = (rule for rule in rules if rule.process == actor[0] and rule.kind in SPONTANEOUS_KINDS)
+        if not (names := sorted({f"`{rule.name}`" for rule in own})):
+            return []
+        text = f"no line records a step here that may send it: {listed(names, _MAX_NAMES)}"
+        return [NearMiss((_Rank.GUARD,), (text,))]
 
     def _no_such_step(self) -> NearMiss:
         item, system = self._item, self._system

@@ -29,6 +29,7 @@ from dscheck.traces.events.event import EVERYWHERE, Fact, Trace
 from dscheck.traces.events.header_fields import is_program_log
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.finding import (
+    LACKS_SEND,
     OTHER_DESIGN,
     TraceFinding,
     TraceOutcome,
@@ -132,6 +133,8 @@ def validate_with_habits(
     if is_declared:
         return _with_any_clocks(trace, system, attempt, habits, as_program=as_program)
     exact = attempt(NO_HABITS, _BRIEF_EFFORT if as_program else EFFORT, as_program=False)
+    if is_sequential and exact.data.get(LACKS_SEND):  # Only the habits tell a missing send from a late one.
+        return _with_any_clocks(trace, system, attempt, habits, as_program=as_program)
     if as_program and exact.data.get(FINAL):  # `final` may ask more of a program, such as who leads in the end.
         lenient = _with_any_clocks(trace, system, attempt, habits, as_program=True)
         return lenient if lenient.kind in (FindingKind.STUCK, FindingKind.TOO_MANY) else exact
@@ -147,6 +150,8 @@ def validate_with_habits(
     was_too_brief = as_program and exact.kind == FindingKind.TOO_MANY
     if was_too_brief and lenient.outcome is not TraceOutcome.ACCEPTED:
         exact = attempt(NO_HABITS, EFFORT, as_program=False)
+        if is_sequential and exact.data.get(LACKS_SEND):
+            return lenient
     if as_program and exact.outcome is not TraceOutcome.ACCEPTED:
         return lenient
     return max(exact, lenient, key=_progress)

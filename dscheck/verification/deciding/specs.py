@@ -41,8 +41,8 @@ from dscheck.model_checking.model.system import System
 from dscheck.model_checking.model.untimed import lower_without_time
 from dscheck.model_checking.search.stepper import StepperFactory
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.events.event import LogSpans, Trace
-from dscheck.traces.events.header_fields import header_value, is_program_log, resolve_spec_path
+from dscheck.traces.events.event import Fact, LogSpans, Trace
+from dscheck.traces.events.header_fields import header_value, is_plain, is_program_log, resolve_spec_path
 from dscheck.traces.events.history import FAULT_INJECTOR
 from dscheck.traces.events.packed_events import column_of, kinds_of, packed
 from dscheck.traces.finding import ONE_PROCESS, TraceFinding, TraceOutcome, doubted
@@ -61,6 +61,7 @@ from dscheck.verification.deciding.program_logs import (
 from dscheck.verification.inputs.stated_texts import note_spec
 
 _MAX_LISTED = 6
+_OWN_FIELD_FORMATS = frozenset(("native", "recorded", "csv", "log", "ndjson", "json"))
 STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))
 
 
@@ -138,6 +139,7 @@ class TraceSpecs:
             ignored=ignored,
             declarations=self._declarations,
             ending=ending,
+            names_all_steps=not (sends_only or words) and _has_own_fields(trace, options),
             keeps_run=True,
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
@@ -377,6 +379,13 @@ class TraceSpecs:
         if notes_time := self._options.check_durations and not as_model:
             require_durations(checked, configuration)
         return lower_without_time(checked, configuration, keeps_pauses=keeps_pauses, notes_time=notes_time)
+
+
+def _has_own_fields(trace: Trace, options: VerifyOptions) -> bool:
+    """Whether a program has written its events for the spec, with a `TraceRecorder` or in dscheck's own fields."""
+    is_translated = options.reading.mapping or options.reading.pattern or options.fields or trace.system
+    is_interpreted = trace.is_guessed or Fact.DECLARED in trace.edges.facts or is_plain(trace.header)
+    return _OWN_FIELD_FORMATS.issuperset(trace.format.split(" and ")) and not is_translated and not is_interpreted
 
 
 def _records_pauses(trace: Trace, system: System, words: Mapping[str, str], ignored: Collection[str]) -> bool:
