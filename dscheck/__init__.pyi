@@ -50,8 +50,8 @@ from dscheck.testing.asyncio_simulation.summary import SimulationResult as Simul
 from dscheck.testing.model_based.drivable_steps import AnotherWay as AnotherWay
 from dscheck.testing.model_based.driver import Deviation as Deviation
 from dscheck.testing.model_based.driver import PropertyBroken as PropertyBroken
-from dscheck.testing.model_based.driver import drive as drive
 from dscheck.testing.model_based.hypothesis_machine import machine_for as machine_for
+from dscheck.testing.model_based.listed_runs import drive as drive
 from dscheck.testing.model_based.roles import WrongAdapter as WrongAdapter
 from dscheck.testing.program_runs import assert_runs as assert_runs
 from dscheck.testing.stated_assertions import assert_agreement as assert_agreement

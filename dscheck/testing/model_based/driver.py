@@ -4,54 +4,45 @@ Spontaneous steps are not observed directly, so the driver tracks the set of all
 with the steps and observations so far. The implementation deviates from the spec when that set becomes empty.
 """
 
-import os
 import reprlib
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from copy import deepcopy
-from functools import cached_property, lru_cache, partial
-from itertools import groupby
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Self
 
-from dscheck.base.options import setting_texts
-from dscheck.base.source import contents_with_references
-from dscheck.base.wording import listed
 from dscheck.conformance.checker import conforms
 from dscheck.conformance.constraints import START, ObservedValue, ends_of
 from dscheck.host.terminal import dscheck_command
 from dscheck.model_checking.model.layout import State
-from dscheck.model_checking.model.system import HANDLER_KINDS, UNOBSERVED_KINDS, WAITING_KINDS
+from dscheck.model_checking.model.system import HANDLER_KINDS, WAITING_KINDS
 from dscheck.model_checking.semantics.step import EvaluatedNote, Transition, initial_notes
-from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
 from dscheck.test_generation.forbidden_calls import describe_guard
 from dscheck.test_generation.labelled import Label, SpecRuns
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
 from dscheck.testing.model_based.described_messages import DescribedMessage, MessageReader
-from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_spontaneous, require_run_of_spec
+from dscheck.testing.model_based.drivable_steps import AnotherWay
 from dscheck.testing.model_based.int_enums import has_int_enum, with_enum_names
 from dscheck.testing.model_based.mailbox import Mailbox
-from dscheck.testing.model_based.monitored_assertions import ASSERTION, completes, with_monitored_assertions
-from dscheck.testing.model_based.network_choices import fitting_label, network_choices, starting_states
+from dscheck.testing.model_based.network_choices import network_choices, starting_states
 from dscheck.testing.model_based.quorum_votes import QuorumVotes
 from dscheck.testing.model_based.refusals import Refusals
-from dscheck.testing.model_based.roles import Roles, WrongAdapter, roles_of
+from dscheck.testing.model_based.roles import Roles, WrongAdapter
+from dscheck.testing.model_based.run_log import RunLog, shown_values
 from dscheck.testing.model_based.unobserved_variables import UnobservedVariables
-from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import NETWORK, Trace
 from dscheck.traces.finding import TraceOutcome, without_details
 from dscheck.traces.recorder import save_trace
 
 MAX_CANDIDATE_STATES = 20_000
-_MAX_LISTED_REFUSALS = 6  # of one action in one state
 _BOUND_HELP = "help: if a part of the guard only bounds the model, move it to a `require` in the body"
 _BUFFER_HELP = "help: if the code rightly keeps or answers such a message, take the handler out of `refuses`"
 _REPAIR_SPEC = (
     "`dscheck check` shows the failure. Repair the spec; if it only outgrows a bound of the model, add a `require`"
 )
 _DELIVERY_KINDS = ("received", "heard")
-_FIRST_LINE = 2  # Line 1 of a trace file is the header.
 _SOME_PROPERTY = ""  # accompanies every violation, so that it remains if paths violate different properties
 _NOT_REPRODUCED = (
     "\nnote: `dscheck verify` does not reproduce this failure. It needs a step to check, "
@@ -178,11 +169,9 @@ class Driver:
         self._roles = roles
         self._settled = settled
         self._save_to = None if save_to is None else Path(save_to)
-        self._events: list[Event] = []
-        self._refused: dict[int, list[Label]] = {}  # by the number of events before them
+        self._log = RunLog(runs, roles, self._save_to, settled=settled)
         self._ever_broken: set[str] = set()
         self._possible = {state: self._broken(None, state) for state in starting_states(runs, roles, steps)}
-        self._initial: Mapping[str, Any] = {}
         self._failing_rules: set[str] = set()
         self._withheld_rules: set[str] = set()
         self._mailbox = Mailbox(MessageReader(runs, loop)) if roles.has_mailbox else None
@@ -214,7 +203,7 @@ class Driver:
         __tracebackhide__ = True
         if label.heard and self._roles.is_delivered(label.rule):
             label = self._votes.as_taken(label, next(iter(self._possible)))
-        self._record(label)
+        self._log.add_step(label)
         with self._save_on_failure():
             try:
                 self._execute(label)
@@ -222,7 +211,7 @@ class Driver:
                 raise
             except Exception as error:
                 if self.refusals.expected:  # An earlier refusal may have changed state that is not observed.
-                    error.add_note(f"raised by `{label.text}`, which the spec allows{self._history()}")
+                    error.add_note(f"raised by `{label.text}`, which the spec allows{self._log.history()}")
                 raise
             self._observe(label)
         self._try_forbidden_calls()
@@ -234,7 +223,7 @@ class Driver:
             for label in self.runs.failing_labels(state):
                 has_message = label.sender or label.heard or not self._roles.is_delivered(label.rule)
                 if label.text == text and label.rule in self._roles.driven and has_message:
-                    self._record(label)
+                    self._log.add_step(label)
                     with self._save_on_failure():
                         self._execute(label)
                     return True
@@ -265,7 +254,7 @@ class Driver:
                 raise nothing_observed(self.runs)
             values = self.runs.values(next(iter(self._possible)))
             states = "\n".join(f"  {key} = {value}" for key, value in values.items())
-            message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{self._history()}"
+            message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{self._log.history()}"
             if self._save_to is not None and _rejection(self.runs, self.trace, self._roles, invariants=True) is None:
                 message = _unreproduced(message)
             with self._save_on_failure():
@@ -281,7 +270,7 @@ class Driver:
             rule = min(self._failing_rules)
             raise AssertionError(
                 f"the spontaneous step `{rule}` fails in {protocol}, so the implementation was compared with the "
-                f"state before it; {_REPAIR_SPEC}{self._history()}"
+                f"state before it; {_REPAIR_SPEC}{self._log.history()}"
             )
 
     def require_no_withheld_step(self) -> None:
@@ -291,7 +280,7 @@ class Driver:
             rule = min(self._withheld_rules)
             raise AssertionError(
                 f"the driven step `{rule}` fails in {self.runs.system.protocol}, so it was not executed; "
-                f"{_REPAIR_SPEC}{self._history()}"
+                f"{_REPAIR_SPEC}{self._log.history()}"
             )
 
     def report_untested(self) -> None:
@@ -314,7 +303,7 @@ class Driver:
             return
         for label in self.refusals.calls(self._possible):
             self._require_refusal(label)
-            self._refused.setdefault(len(self._events), []).append(label)
+            self._log.add_refusal(label)
 
     def _require_refusal(self, label: Label) -> None:
         """Make a forbidden call. Raise `Deviation` unless it ends as `refuses` says, and has no effect."""
@@ -337,7 +326,7 @@ class Driver:
         try:
             _, seen = self._observation()
         except Exception as error:
-            error.add_note(f"raised by observe() when the forbidden `{label.text}` had {outcome}{self._history()}")
+            error.add_note(f"raised by observe() when the forbidden `{label.text}` had {outcome}{self._log.history()}")
             raise
         changes = self.runs.describe_differences(seen, self._possible)
         sent = self._mailbox.reader.take() if self._mailbox else []
@@ -368,14 +357,14 @@ class Driver:
             "sent": self._mailbox.text(sent) if self._mailbox else "",
         }
         table = _table(rows)
-        history = self._history() or "\nin the initial state"
+        history = self._log.history() or "\nin the initial state"
         if has_returned:
             advice = _BUFFER_HELP if label.kind in HANDLER_KINDS else _BOUND_HELP
             message = f"the implementation does not refuse `{label.text}`\n{table}{history}\n{advice}"
         else:  # The code knows this guard, so it is no bound of the model, and a `require` would hide the bug.
             message = f"the implementation does not refuse `{label.text}` cleanly\n{table}{history}"
-        self._record(label)
-        self._record_sends(sent)
+        self._log.add_step(label)
+        self._log.add_sends(sent)
         failure = self._deviation(message)
         self._save(failure)
         return failure
@@ -412,10 +401,10 @@ class Driver:
                 continue
             if may_act:
                 return
-            self._record_sends(sent)
+            self._log.add_sends(sent)
             table = _table({"votes": ", ".join(voters), "changed": changes, "sent": self._mailbox.text(sent)})
             heading = f"the implementation acts before it has a quorum, in `{label.text}`"
-            raise self._deviation(f"{heading}\n{table}{self._history()}")
+            raise self._deviation(f"{heading}\n{table}{self._log.history()}")
 
     def _deliver(self, note: EvaluatedNote) -> Any:
         __tracebackhide__ = True
@@ -502,12 +491,12 @@ class Driver:
         if mailbox is None:
             return ways
         sent = mailbox.reader.take()
-        self._record_sends(sent)
+        self._log.add_sends(sent)
         agreeing = [(state, step) for state, step in ways if mailbox.agrees(sent, step)]
         if not agreeing:
             rows, advice = mailbox.difference(sent, (step for _, step in ways))
             heading = f"the implementation sends other messages than {self.runs.system.protocol} {when}"
-            raise self._deviation(f"{heading}\n{_table(rows)}{self._history()}\n{advice}".rstrip())
+            raise self._deviation(f"{heading}\n{_table(rows)}{self._log.history()}\n{advice}".rstrip())
         mailbox.follow(sent, [step for _, step in agreeing])
         return agreeing
 
@@ -537,18 +526,12 @@ class Driver:
         self._unobserved.note_observation(seen)
         self.observations += 1
         self.has_compared |= bool(seen)
-        if self._roles.spontaneous:
-            quiet = "quiet" if self._settled else True
-            self._add_event(Event(NETWORK, 0, variables=values, other={"observes": quiet}))
-        elif self.observations == 1 or not self._events:
-            self._initial = values
-        else:
-            self._events[-1] = _with_values(self._events[-1], values)
+        self._log.add_observation(values)
         self._possible = {
             state: broken for state, broken in self._possible.items() if not self.runs.differences(seen, state)
         }
         if not self._possible:
-            raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values, self._history()))
+            raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values, self._log.history()))
         log_assumptions(f"Observed, but not compared: {part}" for part in self.runs.uncompared)
         self.enabled_rules.update(label.rule for label in self.enabled())
         for state in self._possible:
@@ -587,77 +570,12 @@ class Driver:
                 )
         self._possible = {state: broken for state, broken in closure.items() if not (self._settled and state in active)}
 
-    # --- Trace recording ---
-
-    def _record(self, label: Label) -> None:
-        if label.kind in UNOBSERVED_KINDS:
-            return
-        other: dict[str, Any] = {"message": label.message} if label.message else {}
-        if self._mailbox is not None:
-            other["step"] = len(self._events)
-        kind: Any = "recv" if label.sender else "internal"
-        fields: dict[str, Any] = {"peer": label.sender or None, "action": label.rule, "other": other}
-        self._add_event(Event(label.node, 0, kind, arguments=label.recorded_arguments, **fields))
-
-    def _record_sends(self, sent: Iterable[DescribedMessage]) -> None:
-        """Record messages as a part of the latest step, if their sender has taken it."""
-        step = next((event for event in reversed(self._events) if event.action), None)
-        for message in sent:
-            sender, receiver = (self.runs.system.process_name(*end) for end in message.ends)
-            other: dict[str, Any] = {"message": message.kind}
-            if step is not None and step.node == sender:
-                other["step"] = step.other["step"]
-            self._add_event(Event(sender, 0, "send", peer=receiver, arguments=message.fields, other=other))
-
-    def _history(self) -> str:
-        """Format the executed steps as a numbered list, with the refused calls between them."""
-        lines = list(self._refusals_after(0))
-        number = 0
-        for position, event in enumerate(self._events, 1):
-            if event.action:
-                number += 1
-                arguments = f" ({_shown(event.arguments)})" if event.arguments else ""
-                sender = f" from {event.peer}" if event.peer else ""
-                lines.append(f"  {number}  {event.node} {event.action}{arguments}{sender}")
-            lines += self._refusals_after(position)
-        return "\n".join(("\nafter", *lines)) if lines else ""
-
-    def _refusals_after(self, events: int) -> Iterator[str]:
-        for _, labels in groupby(self._refused.get(events, ()), key=lambda label: label.rule):
-            yield f"       refused: {listed(labels, _MAX_LISTED_REFUSALS)}"
-
-    def _add_event(self, event: Event) -> None:
-        seq = 1 + sum(other_event.node == event.node for other_event in self._events)
-        place = Place(str(self._save_to or "run"), len(self._events) + _FIRST_LINE)
-        fields = {name: getattr(event, name) for name in ("kind", "peer", "action", "arguments", "variables", "other")}
-        self._events.append(Event(event.node, seq, place=place, **fields))
+    # --- Failures ---
 
     @property
     def trace(self) -> Trace:
         """The steps and observations so far, as a trace for `verify`."""
-        runs = self.runs
-        observable = {rule.name for rule in runs.system.rules if rule.kind not in UNOBSERVED_KINDS}
-        header = TraceHeader(
-            "total",
-            (*runs.nodes, NETWORK),
-            spec=self._spec(),
-            initial=self._initial,
-            other={
-                "hidden": sorted(self._roles.spontaneous & observable),
-                "set": runs.constants,
-                **({"check": runs.check} if runs.check else {}),
-            },
-        )
-        return Trace(str(self._save_to or "run"), "driven", "an implementation was driven", header, tuple(self._events))
-
-    def _spec(self) -> str | None:
-        """Return the spec's path relative to the trace file."""
-        if not self.runs.path or self._save_to is None:
-            return self.runs.path or None
-        try:
-            return Path(os.path.relpath(self.runs.path, self._save_to.parent)).as_posix()
-        except ValueError:  # The paths are on different Windows drives.
-            return str(Path(self.runs.path).resolve())
+        return self._log.trace()
 
     @contextmanager
     def _save_on_failure(self) -> Iterator[None]:
@@ -702,117 +620,14 @@ def nothing_observed(runs: SpecRuns) -> WrongAdapter:
     )
 
 
-def drive(
-    adapter: Any,
-    spec: str | Path,
-    steps: Sequence[str] | Counterexample,
-    *,
-    check: str | None = None,
-    settings: Mapping[str, int | bool | str] | None = None,
-    spontaneous: Iterable[str] | None = None,
-    left_out: Iterable[str] = (),
-    settled: bool = True,
-    strict: bool = False,
-    save_to: str | Path | None = None,
-    rotate_refusals: int | None = None,
-) -> Trace:
-    """Execute one run of a spec on an implementation, and compare their states and messages after each step.
-
-    Args:
-        adapter: the adapter of a fresh implementation. It is stopped at the end. Its methods may be `async def`.
-        spec: the spec file.
-        steps: step labels as `dscheck check` prints them, such as `Client[0] request`. Spontaneous steps may be
-            omitted. A `Counterexample` is replayed; pass the `check` and `settings` that produced it.
-        check: the check whose settings apply.
-        settings: overrides of constants and settings.
-        spontaneous: steps that the implementation takes on its own, as for `machine_for`.
-        left_out: steps that never happen.
-        settled: whether `observe` waits until no spontaneous step is enabled.
-        strict: fail if the spec takes a listed spontaneous step only on runs that are not `settled`. Tests from
-            `generate --settled` set it.
-        save_to: the file in which to save the trace on failure.
-        rotate_refusals: vary the order of the actions in the adapter's `refuses`. The first visit to a state rotates
-            the declared order by this many places, and each later visit by one more. By default, only the first
-            visit makes forbidden calls, in the declared order.
-
-    Returns:
-        The trace of steps and observations.
-
-    Raises:
-        AssertionError: the spec does not allow an observation or has no run with these steps, a property is
-            violated, or a step fails in the spec.
-        AnotherWay: a step is not enabled, or a counterexample to an invariant, step property or `assert` was not
-            reproduced, because spontaneous steps took a different path. The error for steps that no run of the
-            spec takes is both an `AnotherWay` and an `AssertionError`.
-        WrongAdapter: the adapter does not match the spec, its `observe` never reports a variable, or no run can try an
-            entry of its `refuses`.
-    """
-    __tracebackhide__ = True
-    runs = _runs(str(spec), contents_with_references(Path(spec)), check, tuple(setting_texts(settings).items()))
-    roles = roles_of(runs.system, adapter, None if spontaneous is None else list(spontaneous), list(left_out))
-    labels = [upgrade_label(text) for text in (runs.labels_of(steps) if isinstance(steps, Counterexample) else steps)]
-    ends_in_failure = isinstance(steps, Counterexample) and any(step.failure for step in steps.steps)
-    ends_in_assertion = isinstance(steps, Counterexample) and steps.property == ASSERTION
-    if ends_in_assertion:
-        runs = with_monitored_assertions(runs)
-    loop = AdapterLoop(lambda: adapter)
-    try:
-        driver = Driver(
-            runs, adapter, roles, loop, settled=settled, save_to=save_to, rotation=rotate_refusals, steps=labels
-        )
-        driver.require_properties()
-        skipped: Counter[str] = Counter()
-        for number, text in enumerate(labels, 1):
-            if ends_in_failure and number == len(labels) and driver.do_failing(text):
-                break
-            named = [label for label in driver.enabled() if is_same_label(label.text, text)]
-            label = fitting_label(runs, roles, named, labels[number:])
-            if label is None and ends_in_assertion and number == len(labels):
-                label = next((label for label in driver.enabled() if completes(label.text, text)), None)
-            if label is None:
-                if is_spontaneous(runs, roles, text):
-                    skipped[text] += 1
-                    continue
-                texts = labels[: len(labels) - ends_in_failure]
-                require_run_of_spec(runs, roles, texts, settled=settled, strict=strict)
-                if not driver.has_compared:  # Generated tests would be skipped.
-                    raise nothing_observed(runs)
-                raise AnotherWay(f"`{text}` is not enabled; the enabled steps are {driver.enabled()}")
-            driver.do(label)
-            driver.require_properties()
-        if not driver.has_compared:
-            raise nothing_observed(runs)
-        # The implementation may take another path than the listed spontaneous steps, but the spec must have them.
-        are_seen = all(times == 1 and is_among(text, driver.spontaneous_labels) for text, times in skipped.items())
-        if not (are_seen or isinstance(steps, Counterexample)):
-            require_run_of_spec(runs, roles, labels, settled=settled, strict=strict)
-        if isinstance(steps, Counterexample) and steps.property in runs.properties:
-            raise AnotherWay(
-                f"the replay did not violate `{steps.property}`: pass the same `check` and `settings`, "
-                "drive its spontaneous steps, or observe more variables"
-            )
-        if not ends_in_failure:
-            driver.require_no_failing_step()
-        driver.report_untested()
-        return driver.trace
-    finally:
-        loop.stop()
-
-
-@lru_cache(maxsize=8)
-def _runs(path: str, _text: bytes, check: str | None, settings: tuple[tuple[str, str], ...]) -> SpecRuns:
-    """Load a spec. `_text` is part of the cache key, so an edited file is loaded again."""
-    return SpecRuns.of(path, check, dict(settings))
-
-
 def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str, Any], history: str) -> str:
     """Explain why no spec state matches the observation, as `dscheck verify` would."""
     protocol = runs.system.protocol
     if all(event.kind == "send" for event in trace.events):  # These are the messages of `on start`.
-        differences = runs.describe_differences(runs.observed(values), runs.initial()) or _shown(values)
+        differences = runs.describe_differences(runs.observed(values), runs.initial()) or shown_values(values)
         return _unreproduced(f"{protocol} has no initial state that matches the implementation: {differences}")
     rejection = _rejection(runs, trace, roles, invariants=False)
-    reason = rejection or f"{protocol} has no state with {_shown(values)}"
+    reason = rejection or f"{protocol} has no state with {shown_values(values)}"
     message = f"the implementation deviates from {protocol}\n{reason}{history}"
     return message if rejection else _unreproduced(message)
 
@@ -853,12 +668,3 @@ def _add(states: dict[State, frozenset[str]], state: State, broken: frozenset[st
     before = states.get(state)
     states[state] = broken if before is None else before & broken
     return before != states[state]
-
-
-def _with_values(event: Event, values: Mapping[str, Any]) -> Event:
-    names = ("node", "seq", "kind", "peer", "action", "arguments", "place", "other")
-    return Event(variables=values, **{name: getattr(event, name) for name in names})
-
-
-def _shown(values: Mapping[str, Any]) -> str:
-    return ", ".join(f"{name} = {value}" for name, value in values.items())

@@ -10,9 +10,9 @@ from hypothesis import Phase, settings
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 import dscheck
+from dscheck import AnotherWay, Deviation, PropertyBroken
 from dscheck.test_generation.labelled import SpecRuns, UnknownVariable
 from dscheck.testing.assumption_log import collecting
-from dscheck.testing.model_based.driver import AnotherWay, Deviation, PropertyBroken
 from dscheck.testing.model_based.roles import WrongAdapter, roles_of
 
 pytestmark = pytest.mark.second_tier

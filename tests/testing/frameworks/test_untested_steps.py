@@ -6,9 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 import dscheck
+from dscheck import AnotherWay, Deviation
 from dscheck.testing.assumption_log import collecting
 from dscheck.testing.model_based.drivable_steps import StaleRun
-from dscheck.testing.model_based.driver import AnotherWay, Deviation
 from dscheck.testing.model_based.roles import WrongAdapter
 
 SPEC = """protocol Count
