@@ -149,7 +149,7 @@ def election_adapter(monkeypatch, bug):
 @pytest.fixture(scope="module")
 def election_runs(tmp_path_factory):
     generated = tmp_path_factory.mktemp("terms") / "test_terms.py"
-    assert command_line(["generate", str(EXAMPLES / "terms.dsc"), "--walks", "30", "-o", str(generated)]) == 0
+    assert command_line(["generate", str(EXAMPLES / "terms.dsc"), "-o", str(generated)]) == 0
     return runpy.run_path(str(generated))["RUNS"].values()
 
 
