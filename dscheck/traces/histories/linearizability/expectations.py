@@ -14,6 +14,7 @@ from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.shrinking import NODES_PER_TRIAL
 from dscheck.traces.histories.models.containers import COUNTER, RETURNS_PREVIOUS, count_after
 from dscheck.traces.histories.models.object_type import Call, State
+from dscheck.traces.histories.models.transactions import MULTI_REGISTER, result_in
 
 _MAX_TRIED = 8  # Each candidate result costs a search.
 _MAX_RECENT = 300  # the number of operations whose values are candidates
@@ -70,6 +71,9 @@ def _candidates(part: Partition, last: int, states: Sequence[State]) -> Iterator
     refused, call = part.operations[last], part.item(last).call
     if isinstance(refused.result, Truth) or isinstance(call.result, bool):
         yield from Truth
+        return
+    if part.object is MULTI_REGISTER:  # The result of another transaction would have other steps.
+        yield from (result_in(state, refused) for state in states)
         return
     if part.object is COUNTER:
         amount = 0 if refused.function.lower() in RETURNS_PREVIOUS else call.argument or 0

@@ -28,6 +28,7 @@ from dscheck.traces.histories.models.registers import (
     APPEND,
     EMPTY,
     WRITE,
+    Written,
     append_function,
     appended,
     keys_of_lists,
@@ -107,6 +108,21 @@ def appended_keys(transactions: OperationTable) -> frozenset[Hashable]:
     """Return the keys that the invocations of some transactions append to."""
     steps = (step for first in transactions.distinct.representatives for step in steps_in(first.argument))
     return frozenset(key for function, key, _ in steps if function == "append")
+
+
+def result_in(state: State, transaction: Operation) -> Hashable:
+    """Return the result of a transaction that has succeeded, with the values that it would read in a state."""
+    if not isinstance(transaction.result, tuple):
+        return transaction.result
+    registers = {key: cell for key, cell in state if cell is not Written.NIL}
+    steps = []
+    for recorded, (function, key, value) in zip(transaction.result, micro_operations(transaction), strict=True):
+        if function == "write":
+            registers[key] = value
+        elif function == "append":
+            registers[key] = appended(registers.get(key), function, value)
+        steps.append((*recorded[:2], registers.get(key)) if function == "read" else recorded)
+    return tuple(steps)
 
 
 def has_refused_rival(history: OperationTable) -> bool:
