@@ -24,7 +24,8 @@ from dscheck.traces.logs.sentences.words import Word
 from dscheck.traces.logs.syntax.service_logs.log_lines import TIME
 
 # A date or a time that the reader does not take for the timestamp of its line, as when the line has two.
-_DATE_OR_TIME = lazy_pattern(r"\d{4}[-/]\d\d[-/]\d\d|\d\d:\d\d:\d\d(?:[.,]\d+)?")
+_DATE = lazy_pattern(r"\d{4}[-/]\d\d[-/]\d\d")
+_TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d(?:[.,]\d+)?")
 _MAC_ADDRESS = lazy_pattern(r"[0-9a-fA-F]{2}(?::[0-9a-fA-F]{2}){5}")  # It may begin like a time.
 _UPTIME = lazy_pattern(r"\d+\.\d{2,}(?:m?s)?")  # the seconds of a simulation, or of the JVM's `[1.120s]`
 _LEVEL = lazy_pattern(r"([A-Za-z]+)(?:\[\d+)?")  # logrus appends the seconds since the start: `INFO[0001]`
@@ -103,7 +104,9 @@ def _is_time(match: re.Match[str], word: Word, sentence: Sentence) -> bool:
         return False
     start, end = match.span("node")
     overlaps = any(first < end and start < last for first, last in _spans_of_times(sentence, match.string))
-    return overlaps or is_uptime or _DATE_OR_TIME.fullmatch(name) is not None
+    # Airflow names a run by its logical date, as in `backfill 2026-03-01 locks`.
+    is_date = _DATE.fullmatch(name) is not None and _BETWEEN_WORDS.search(word.text) is None
+    return overlaps or is_uptime or is_date or _TIME_OF_DAY.fullmatch(name) is not None
 
 
 def _spans_of_times(sentence: Sentence, text: str) -> Iterator[tuple[int, int]]:

@@ -5,6 +5,7 @@ import gzip
 import json
 import lzma
 import random
+import struct
 from compression import zstd
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -263,6 +264,11 @@ def test_blocks_are_read_like_single_lines(seeds: range, tmp_path: Path) -> None
 
 def as_zstd_does(data):
     return zstd.compress(data, options={zstd.CompressionParameter.checksum_flag: 1})
+
+
+def test_zstandard_may_begin_with_a_skippable_frame():
+    frame = as_zstd_does(b"text")
+    assert source_of(struct.pack("<III", 0x184D2A50, 4, len(frame)) + frame).content() == b"text"
 
 
 @pytest.mark.second_tier

@@ -14,7 +14,7 @@ _MAGIC_BY_MODULE = {
     "gzip": rb"\x1f\x8b",
     "bz2": rb"BZh[1-9](?:1AY&SY|\x17rE8P\x90)",  # a block, or the end of an empty stream
     "lzma": rb"\xfd7zXZ\0",
-    "compression.zstd": rb"\x28\xb5\x2f\xfd",
+    "compression.zstd": rb"\x28\xb5\x2f\xfd|[\x50-\x5f]\x2a\x4d\x18",  # pzstd begins with a skippable frame.
 }
 
 
