@@ -4,6 +4,7 @@
     Shipped order 17         `s.o == r.o` is never true, so nothing could have violated "no shipment after a refund".
 
 That two fields share no value is usual for such a rule. So the doubt needs the forms as evidence.
+A shortened id, as `3f9a2c1d` beside `3f9a2c1d-5b7e-…`, is evidence even if other lines have whole ids.
 """
 
 from collections.abc import Collection, Iterator
@@ -21,7 +22,9 @@ from dscheck.traces.wording.event_descriptions import shortened
 
 _LABELLED_NUMBER = lazy_pattern(r"(?![a-fA-F]+\d|-\d)(\D+)\d+")  # `ab12` may be hexadecimal.
 _REPRESENTATION = lazy_pattern(r"""(?:b["']|[A-Z]\w*\()(.+)""")  # `b'report'`, `UUID('3b7d')` or `Some(41)`
-_WRAPPING = "\"'`<>[](){}#.,;:"
+_LONG_ID = lazy_pattern(r"(?=\d*[a-z])(?=[a-z]*\d)[a-z\d]{16,}")  # a UUID, a ULID or a hash, but no time
+_SHORT_LENGTHS = range(6, 17)  # Git prints 7 characters, and Docker 12.
+_WRAPPING = "\"'`<>[](){}#.,;:…"
 _REMEDY = "If they can name one thing, capture both in the same form, as `order ORD-{id}` and `order {id}` do."
 
 
@@ -31,10 +34,11 @@ def differing_id_forms(log: Log, violation: Term) -> Iterator[Omission]:
         match term:
             case Operation("==", (Field() as one, Field() as other)) if "node" not in (one.name, other.name):
                 own, others = (log.texts(at.variable.over, at.name) - {"none"} for at in (one, other))
-                if own and others and own.isdisjoint(others) and (pair := _examples(own, others)):
+                pair = _examples(own, others) if own and others and own.isdisjoint(others) else None
+                if pair := pair or _with_shortened_id(own, others):
                     seen = (
-                        f"The `{one.name}` of `{one.variable.over}` never equals the `{other.name}` of "
-                        f"`{other.variable.over}`, and they differ in form: `{shortened(pair[0])}` and "
+                        f"The `{one.name}` of `{one.variable.over}` is compared with the `{other.name}` of "
+                        f"`{other.variable.over}`, but they differ in form: `{shortened(pair[0])}` and "
                         f"`{shortened(pair[1])}`."
                     )
                     yield named_doubt(DoubtName.ID_FORMS, FindingKind.MISSPELT_VALUE, Cause.SETUP, seen, _REMEDY)
@@ -52,8 +56,34 @@ def _examples(own: Collection[str], others: Collection[str]) -> tuple[str, str] 
     return None
 
 
+def _with_shortened_id(own: Collection[str], others: Collection[str]) -> tuple[str, str] | None:
+    """Return a value of each field, if one is the start or the end of the other, which is a long id."""
+    for long_ids, short_ids in ((own, others), (others, own)):
+        wholes = {text: value for value in long_ids if _is_long_id(value, text := _bare(value))}
+        if not wholes:
+            continue
+        parts = {text: value for value in short_ids if len(text := _bare(value)) in _SHORT_LENGTHS}
+        lengths = set(map(len, parts))
+        for text in sorted(wholes):
+            ends = (end for length in lengths if length < len(text) for end in (text[:length], text[-length:]))
+            if end := min(parts.keys() & ends, default=None):
+                return (wholes[text], parts[end]) if long_ids is own else (parts[end], wholes[text])
+    return None
+
+
+def _is_long_id(value: str, bare: str) -> bool:
+    """Return whether a value is one random id. A name such as `worker-1-retry-2024` is none."""
+    is_hexadecimal = not bare.strip("0123456789abcdef")
+    return bool(_LONG_ID.fullmatch(bare)) and (is_hexadecimal or value.isalnum())
+
+
 def _plain(value: str) -> str:
-    """Return an id without its quotes or constructor, its case, its inner dashes and its leading zeros."""
+    """Return a `_bare` id without its leading zeros."""
+    return _bare(value).lstrip("0")
+
+
+def _bare(value: str) -> str:
+    """Return an id without its quotes or constructor, its case and its inner dashes."""
     wrapped = _REPRESENTATION.fullmatch(value)
     text = (wrapped[1] if wrapped else value).strip(_WRAPPING).casefold()
-    return (text[:1] + text[1:].replace("-", "").replace("_", "")).lstrip("0")
+    return text[:1] + text[1:].replace("-", "").replace("_", "")
