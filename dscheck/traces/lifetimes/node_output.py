@@ -25,6 +25,7 @@ from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
 from dscheck.traces.lifetimes.restarts import Line, is_within, split_at_restarts, successions
 from dscheck.traces.logs.meaning.node_logs import time_of_line
 from dscheck.traces.logs.syntax.files.input_files import group_rotations, restart_number
+from dscheck.traces.logs.syntax.service_logs.log_lines import LOGGER
 from dscheck.traces.logs.syntax.times.time_columns import runs_of_minutes
 from dscheck.traces.logs.syntax.times.timestamps import SECOND, TimeDefaults
 from dscheck.traces.logs.templates.needs import OTHER_LINE
@@ -184,8 +185,32 @@ class NodeOutput:
                 for line in lines:
                     latest = latest if line.time is None else line.time
                     ranked.append((latest, line))
-            self._lines[node] = [line for _, line in sorted(ranked, key=lambda pair: pair[0])]
+            ranked.sort(key=lambda pair: pair[0])
+            self._lines[node] = self._with_short_ids(node, [line for _, line in ranked])
         return self._lines[node]
+
+    def _with_short_ids(self, node: str, lines: list[Line]) -> list[Line]:
+        """Take the `[77]` of a preamble for a process id, as PostgreSQL prints in a container, if it behaves like one.
+
+        Such a short number may be a thread. So each must have a start-up line, and only the first may precede a crash.
+        """
+        crash = next((event for event in self._crashes if event.node == node), None)
+        if crash is None or any(line.process for line in lines):
+            return lines
+        names = {}
+        for file, printed in self._by_node.get(node, {}).items():
+            loggers = [str(dict(writer).get(LOGGER, "")) for writer in self._printed[file].writers]
+            names |= {Place(file, line.number): loggers[line.writer] for line in printed}
+        ids = ["" if line.place in self._reports else names.get(line.place, "") for line in lines]
+        distinct = set(ids) - {""}
+        if len(distinct) < 2 or not all(map(str.isdecimal, distinct)):
+            return lines
+        pairs = [(one, line) for one, line in zip(ids, lines, strict=True) if one]
+        started = {one for one, line in pairs if line.start_up}
+        before_crash = {one for one, line in pairs if is_later(self._trace, crash, line)}
+        if started != distinct or len(before_crash) > 1:
+            return lines
+        return [line._replace(process=one) for one, line in zip(ids, lines, strict=True)]
 
     def unread_lines(self, node: str) -> Iterator[tuple[Place, str]]:
         """Yield the place and the message of each line of a node that no template matches."""
