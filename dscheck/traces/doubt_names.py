@@ -46,6 +46,7 @@ class DoubtName(Enum):
     ONLY_READERS = "only-readers", "every hold is shared", "--field mode=KEY"
     SKIPPED_TERM = "skipped-term", "the value that a template skips is no term", "--field term=null"
     LINE_ORDER = "line-order", "the lines are in real-time order", "--order total"
+    ROW_ORDER = "row-order", "each node's lines are in order, although its times are not", "--order per-node"
     SIMULATED_TIME = "simulated-time", "the logger's timestamps order the events", "--field ts=KEY"
     TIME_UNIT = "time-unit", "the times without a unit are nanoseconds", "--time-unit ns"
     UNTIMED_LEASE = "untimed-lease", "no hold outlasts its lease"

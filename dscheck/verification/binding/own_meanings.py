@@ -26,12 +26,14 @@ from dscheck.traces.events.stated_meanings import (
     CLOCK,
     OWN_ACTIONS,
     RESOURCE,
+    TEMPLATE,
     stated_key,
 )
 from dscheck.traces.events.stated_values import text_of
 from dscheck.traces.exclusion.regular_locks import lock_codes
 from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
 from dscheck.traces.logs.meaning.vocabulary import SHARED_MODES, words_in
+from dscheck.traces.logs.templates.leads import LEADING_PHRASE, without_labels
 from dscheck.traces.options import VerifyOptions
 
 _CLOCKS = ("lamport", "vector", "hybrid")
@@ -44,7 +46,7 @@ def with_own_meanings(trace: Trace, options: VerifyOptions) -> Trace:
         if meant := closest(action, OWN_ACTIONS):
             trace = _with_doubt(trace, Doubt(Cause.SETUP, f"There is no meaning `{action}`.", f"Write `{meant}`."))
     if not actions.isdisjoint(BY_ACTION):
-        trace = _with_stated_keys(trace)
+        trace = _without_labels_of_entries(_with_stated_keys(trace))
     if CLOCK.action in actions:
         trace = _with_joined_clocks(trace)
     trace = _with_modes(trace if _is_stated(PERMITS, "locks", trace, options) else _without_varying_permits(trace))
@@ -88,6 +90,23 @@ def _with_stated_keys(trace: Trace) -> Trace:
     if has_mark(header, REPLICATED_LOG) and not events.with_other_fields([ENTRY]).any():  # They may all be decisions.
         header = header_with_field(header, REPLICATED_LOG, False)
     return replace(trace, header=header, events=events)
+
+
+def _without_labels_of_entries(trace: Trace) -> Trace:
+    """Remove the `[n1]` from the entries that a leading `{entry...}` has captured from the start of their messages."""
+    events = packed(trace.events)
+    has_template = events.with_other_fields([TEMPLATE]) & events.with_other_fields([stated_key(ENTRY)])
+    if not has_template.any():
+        return trace
+    templates = zip(np.flatnonzero(has_template).tolist(), events.field_values(TEMPLATE)[has_template], strict=True)
+    positions = [at for at, template in templates if template.startswith(LEADING_PHRASE)]
+    if not positions:
+        return trace
+    nodes, others = map(events.column, ("node", "other"))
+    entries = [text_of(others[at][stated_key(ENTRY)]) for at in positions]
+    for at, entry in zip(positions, without_labels(entries, [nodes[at] for at in positions]), strict=True):
+        others[at] = {**others[at], stated_key(ENTRY): entry}
+    return replace(trace, events=events.changed(other=others))
 
 
 def _with_joined_clocks(trace: Trace) -> Trace:

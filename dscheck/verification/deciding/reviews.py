@@ -25,6 +25,8 @@ from dscheck.traces.checks import (
     causality,
     clock_bounds,
     could_precede,
+    delivery,
+    fencing,
     mutual_exclusion,
     replicated_log,
     single_leader,
@@ -45,6 +47,7 @@ from dscheck.verification.deciding.delimited_runs import among_parallel_tests
 from dscheck.verification.deciding.false_order import reordering_pipes, unless_order_is_false
 from dscheck.verification.deciding.recovery_lines import later_snapshots, unread_snapshots, with_doubt_of_withdrawal
 from dscheck.verification.deciding.run_cases import RunCase
+from dscheck.verification.deciding.sorted_rows import in_order_of_times
 from dscheck.verification.deciding.unexamined_options import (
     unless_end_is_unexamined,
     unless_time_is_unexamined,
@@ -92,6 +95,7 @@ _COARSE_TIMES = _settling(GuessTopic.TIME, FindingKind.WHOLE_SECONDS, cases.coar
 _COARSER_UNITS = _settling(GuessTopic.UNIT, FindingKind.UNIT_OF_TIME, cases.coarser_units)
 _PATTERNS = _settling(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, cases.skipped_by_pattern)
 _SNAPSHOTS = _settling(GuessTopic.EVENT, FindingKind.UNCLEAR_READING, unread_snapshots)
+_TIMES = _settling(GuessTopic.ORDER, FindingKind.NOT_ORDERED, in_order_of_times)
 _PIPES = _settling(
     GuessTopic.ORDER, FindingKind.NOT_ORDERED, lambda found, case: reordering_pipes(found, case.trace, case.file)
 )
@@ -120,6 +124,7 @@ WITHOUT_REAL_TIME = tuple(check.name for check in CHECKS if not check.in_real_ti
 WITH_DURATIONS = (*EXCLUSION, clock_bounds.CHECK, could_precede.CHECK)
 REPLICAS = (replicated_log.CHECK,)
 WITH_ENTRIES = (*REPLICAS, agreement.CHECK)
+BY_OWN_ORDER = (*EXCLUSION, *WITH_ENTRIES, fencing.CHECK, causality.CHECK, delivery.CHECK)
 WITH_CRASHES = (*EXCLUSION, *REPLICAS)
 
 ACCEPTED = (TraceOutcome.ACCEPTED,)
@@ -151,6 +156,8 @@ OF_A_FINDING: Sequence[Review[Case]] = (
     Review("skipped by a pattern", (single_leader.CHECK, causality.CHECK), VERDICTS, _PATTERNS),
     # Beside an `entry` without an action, a recovery may have the index of its snapshot under another key.
     Review("unread snapshots", REPLICAS, ACCEPTED, _SNAPSHOTS),
+    # The rows of a table may be sorted by a value, and its times then give another order.
+    Review("sorted rows", BY_OWN_ORDER, ACCEPTED, _TIMES),
     # The times may be those at which Go has replayed a cached test.
     Review("cached test", EVERY_CHECK, APPLIED, cases.unless_test_is_cached),
 )

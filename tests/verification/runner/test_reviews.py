@@ -181,6 +181,11 @@ VERDICTS = {
         "unknown: other reading",
         "accepted",
     ),
+    "sorted rows": (
+        Input("@2 a applies 1 x ; @1 a applies 2 y ; @3 b applies 1 x ; @4 b applies 2 y", APPLIES),
+        "unknown: other reading",
+        "accepted",
+    ),
     "cached test": (
         Input(
             go_json(

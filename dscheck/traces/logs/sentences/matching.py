@@ -46,6 +46,7 @@ from dscheck.traces.logs.sentences.words import CLOCK_CAPTURES, ENDINGS, Word, h
 from dscheck.traces.logs.syntax.record_table import Copies
 from dscheck.traces.logs.syntax.service_logs.key_values import DamagedLine
 from dscheck.traces.logs.syntax.service_logs.log_lines import CONTAINER, HOST, TEXT, parse_line
+from dscheck.traces.logs.templates.leads import LEADING_PHRASE, LEADING_WORD, lead_of, without_preamble
 from dscheck.traces.logs.templates.near_matches import quoted_near_match
 from dscheck.traces.logs.templates.peer_lists import listed_peers
 from dscheck.traces.logs.templates.rests import text_after_pair
@@ -212,6 +213,10 @@ class WordMatcher(WordFinder):
         line = self._with_kept_keys(sentence, word, match)
         if match is not None:
             self._add_captures(line, word, match)
+        if match is not None and word.text.startswith(LEADING_PHRASE):
+            line.record[TEMPLATE] = word.text
+            if _is_whole_line(match, sentence):
+                line.record[stated_key(ENTRY)] = without_preamble(line.record[stated_key(ENTRY)])
         if match is not None and converts:
             self._convert_captures(line, word, match)
         return line
@@ -285,6 +290,8 @@ class WordMatcher(WordFinder):
             if "=" in rest:
                 read = (key for key in record if key in self._kept or is_read_beside_entry(key))
                 rest = without_pairs(rest, (key for key in read if key not in word.names))
+            if word.text.startswith(LEADING_WORD):
+                add_rest(record, word, lead_of(match, ENTRY, is_whole_line=_is_whole_line(match, sentence)))
             add_rest(record, word, rest)
             line.has_open_entry = True
 
@@ -327,6 +334,11 @@ class WordMatcher(WordFinder):
 def _within_words(template: str) -> re.Pattern[str]:
     """Compile a template that may begin or end inside a word, since nothing separates the texts of two threads."""
     return re.compile(Translator(whole_words=False).for_search(template), re.DOTALL)
+
+
+def _is_whole_line(match: re.Match[str], sentence: Sentence) -> bool:
+    """Return whether a match is in a text that may have a preamble, unlike the message of a record."""
+    return sentence.is_prose and match.string is max(sentence.texts, key=len)
 
 
 def _is_cut_vector(vector: Sized, match: re.Match[str]) -> bool:

@@ -8,7 +8,9 @@ import re
 from collections.abc import Callable, Sequence
 from functools import lru_cache, partial
 
+from dscheck.language.rules.template_patterns import SKIP
 from dscheck.language.rules.templates import Template
+from dscheck.traces.logs.templates.leads import lead_of
 from dscheck.traces.logs.templates.peer_lists import listed_peers
 
 RestFinder = Callable[[re.Match[str], Sequence[str]], str | None]  # It is given a match, and all texts of its line.
@@ -17,6 +19,8 @@ RestFinder = Callable[[re.Match[str], Sequence[str]], str | None]  # It is given
 def rest_finder(template: Template) -> RestFinder | None:
     """Return the function that finds the `REST` of a line, or None if `Template.rest_after` does."""
     fields = {field.key: field for field in template.fields}
+    if template.begins_with_entry:
+        return partial(_with_lead, template, fields["entry"].holes[0])
     if template.may_cut_value:
         keys = fields["entry"].holes[-1:] if "entry" in fields else ()
         return next((partial(_after_pair, template, key) for key in keys if key in template.logged_holes), None)
@@ -24,6 +28,12 @@ def rest_finder(template: Template) -> RestFinder | None:
         captured = (hole for hole in fields["peer"].holes if hole in template.exact.groupindex)
         return next((partial(_after_peer, hole) for hole in captured), None)
     return None
+
+
+def _with_lead(template: Template, hole: str, match: re.Match[str], _: Sequence[str]) -> str | None:
+    rest = template.rest_after(match)
+    lead = lead_of(match, hole)
+    return lead + (rest or "").removeprefix(SKIP) if lead else rest
 
 
 def _after_pair(template: Template, key: str, match: re.Match[str], texts: Sequence[str]) -> str | None:

@@ -27,6 +27,7 @@ from dscheck.traces.logs.sentences.matching import is_read_beside_entry
 from dscheck.traces.logs.sentences.stated_captures import captures_resource, without_pairs
 from dscheck.traces.logs.syntax.clock_parsing import with_names
 from dscheck.traces.logs.syntax.service_logs.run_logs import START_BY_RUNNER
+from dscheck.traces.logs.templates.leads import LEADING_PHRASE, without_preamble
 from dscheck.traces.logs.templates.peer_lists import receivers
 from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.traces.wording.facts import with_facts
@@ -199,6 +200,11 @@ class DeclaredRun:
                     context[at] |= {AFTER_ENTRY: rest, TEMPLATE: origin.match.template.word}
             elif is_hash(entry := origin.declared_by_key[ENTRY]):  # A template takes the dots for punctuation.
                 context[at][ENTRY] = f"{entry}…"
+        if any(template.word.startswith(LEADING_PHRASE) for template in self._templates):
+            for at, origin in enumerate(self._origins):
+                word = origin.match.template.word
+                if origin.declared and word.startswith(LEADING_PHRASE):
+                    context[at] |= {ENTRY: without_preamble(origin.declared_by_key[ENTRY]), TEMPLATE: word}
         of_resources = [action for action, row in BY_ACTION.items() if row.is_of_resource]
         for at in np.flatnonzero(self._events.map_rows(lambda row: row.action in of_resources, bool)).tolist():
             origin = self._origins[at]

@@ -5,7 +5,8 @@
 
 No draft knows the stated meanings, so their templates are the only evidence. A word does not count if it denies the
 step, or names another step or another value, as `appended` beside `applied` does. Any other word can put an acceptance
-in doubt. A rejection is withheld only for a further word, another role, or another case.
+in doubt. So can a line of any wording that has an index and an entry which other replicas report.
+A rejection is withheld only for a further word, another role, or another case.
 """
 
 import re
@@ -15,7 +16,7 @@ from itertools import islice
 from string import digits
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.language.rules.template_patterns import DISCARD
+from dscheck.language.rules.template_patterns import DISCARD, END_MARK, SKIP
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.errors import shortened
@@ -30,6 +31,7 @@ from dscheck.traces.logs.sentences.matching import node_keys
 from dscheck.traces.logs.sentences.stated_captures import WITH_ENTRIES
 from dscheck.traces.logs.sentences.words import BadWord, Word, word_of
 from dscheck.traces.logs.syntax.files.file_names import node_of_file
+from dscheck.traces.logs.syntax.service_logs.log_lines import LOGGER
 from dscheck.verification.binding.plain.alternatives import Alternatives
 from dscheck.verification.binding.plain.suggestions import Suggestion
 from dscheck.verification.settling.templates.shadows import matches
@@ -56,6 +58,8 @@ _OTHER_VALUES = word_set(
 )
 _MAX_TRIED = 60  # words in one place of a template
 _LITERAL = lazy_pattern(r"(?<![\w{])[A-Za-z]+(?:-[A-Za-z]+)?(?![\w}])")
+_TOKEN = lazy_pattern(r"\w+(?:-\w+)*")
+_VARYING = lazy_pattern(r"[\w.-]*\d[\w.-]*")
 _BETWEEN_SPACES = lazy_pattern(r"(?<!\S)[(\[]?[A-Za-z]+[)\]]?(?!\S)")
 
 
@@ -76,6 +80,10 @@ def other_wordings(
         if is_accepted and _is_free_text(word) and word.captures("entry"):
             for text, member in _templates_of_commands(word, sample, word_for):
                 found.setdefault(text, (word.meaning, member))
+        if is_accepted and word.captures("index") and word.captures("entry") and not word.captures("group"):
+            for text, member in _templates_of_known_entries(word, sample, word_for).items():
+                if not _is_earlier_step(text, word, sample):
+                    found.setdefault(text, (word.meaning, member))
     if not found:
         return
     meaning, member = next(iter(found.values()))
@@ -268,6 +276,76 @@ def _templates_of_commands(
             are_alike = all(node in nodes and entry.partition(" ")[0] in commands for node, entry in entries)
             if are_alike and 2 * sum(one in read for one in entries) < len(entries):
                 yield text, own[0]
+
+
+def _templates_of_known_entries(
+    word: Word, sample: Sample, word_for: Callable[[Sampled], Word | None]
+) -> dict[str, Sampled]:
+    """Return templates for the lines in which a replica has an index and its entry, which only others report.
+
+    A Raft leader often prints `n1 commit idx=1 cmd=open` where its followers print `n2 applied entry 1: open`.
+    """
+    entries: dict[str, str] = {}
+    reported = set()
+    unread = []
+    for member in sample.sentences:
+        own = word_for(member)
+        if own is None:
+            unread.append(member)
+        elif own is word and (match := word.template.exact.search(member.sentence.texts[0])):
+            captures = word.template.captures(match)
+            reported.add((captures.get("node") or _writer_in(member), captures["index"]))
+            if not captures["entry"].isdigit():  # Any line may have two small numbers.
+                entries.setdefault(captures["index"], captures["entry"])
+    stems = {node.rstrip(digits).lower() for node, _ in reported} | _ROLES
+    found: dict[str, Sampled] = {}
+    for member in unread if entries else ():
+        text = member.sentence.texts[0]
+        if not any(entries[token] in text for token in entries.keys() & _TOKEN.findall(text)):
+            continue
+        message = message_of(member).partition("\n")[0]
+        names = (one for one in _TOKEN.finditer(message) if one[0].rstrip(digits).lower() in stems)
+        named = next(names, None) if word.captures("node") else None
+        if word.captures("node") and named is None:
+            continue
+        node = named[0] if named else _writer_in(member)
+        for index in _TOKEN.finditer(message):
+            if index[0] in entries and (node, index[0]) not in reported and len(found) < _MAX_TRIED:
+                template = _template_around(message, named, index, entries[index[0]], word)
+                if template and template not in found and _matching(template, word, [member]):
+                    found[template] = member
+    return found
+
+
+def _template_around(
+    message: str, node: re.Match[str] | None, index: re.Match[str], entry: str, word: Word
+) -> str | None:
+    """Turn a message into a template, unless it lacks the entry, denies the step or names another."""
+    is_phrase = "{entry...}" in word.text
+    holes = {index.span(): "{index}"} | ({node.span(): "{node}"} if node else {})
+    places = (one.span() for one in re.finditer(rf"(?<!\w){re.escape(entry)}(?!\w)", message))
+    place = next((one for one in places if all(end <= one[0] or one[1] <= start for start, end in holes)), None)
+    if place is None or (node and node.span() == index.span()):
+        return None
+    holes[place] = "{entry...}" if is_phrase else "{entry}"
+    text, end = "", 0
+    for span in sorted(holes):
+        text += _VARYING.sub(DISCARD, message[end : span[0]]) + holes[span]
+        end = span[1]
+    rest = _VARYING.sub(DISCARD, message[end:])
+    head, _, tail = re.split(r"(\{(?:index|entry))", text + rest, maxsplit=1)
+    words = head + tail.replace(" to ", " ")  # `about to commit 7` denies it, but `committed 7 to disk` does not.
+    if _NOT_DONE.search(words) or _OTHER_STEP.search(words):
+        return None
+    if is_phrase and end == place[1]:
+        return text + (rest.partition(DISCARD)[0].rstrip() + f" {SKIP}" if rest.strip() else END_MARK)
+    return f"{text} {SKIP}" if rest else text
+
+
+def _writer_in(member: Sampled) -> str:
+    """Return the name of a line's writer, or else that of its file."""
+    fields = member.sentence.fields
+    return next((str(fields[key]) for key in (*node_keys(tuple(fields)), LOGGER) if key in fields), member.file)
 
 
 def _entries(word: Word, lines: Sequence[Sampled]) -> list[tuple[str, str]]:
