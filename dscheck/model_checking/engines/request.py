@@ -17,8 +17,9 @@ from dscheck.model_checking.engines.thresholds import MANY_SYMMETRIC_PROCESSES, 
 from dscheck.model_checking.engines.turns import Turn
 from dscheck.model_checking.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model_checking.model.layout import State
-from dscheck.model_checking.model.system import System
+from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.search.queries import Queries
+from dscheck.model_checking.semantics.replay import Schedule
 
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.native.bytecode.compiler import Compiled
@@ -65,6 +66,7 @@ class Guide:
         seed: that of the first search.
         max_bytes: the memory of a search beside another. None if it runs alone, and may take what is free.
         is_exhausted: whether the latest search has reached every state.
+        reached: the `reachable` properties for which it has a witness so far.
         helper_seconds: the CPU time of the threads that have worked for the searching thread.
         halt: ends the step that the runtime is computing, however long that is. Any thread may call it.
     """
@@ -72,6 +74,7 @@ class Guide:
     seed: int
     max_bytes: int | None = None
     is_exhausted: bool = False
+    reached: frozenset[str] = frozenset()
     helper_seconds: float = 0.0
     halt: Callable[[], None] | None = None
     _searches: int = 0
@@ -98,6 +101,16 @@ class Work:
     """What the searches of a check have done so far. All requests that derive from one another share it."""
 
     transitions: int = 0
+
+
+class WitnessSource(Protocol):
+    """Finds the witnesses that a timed proof lacks, by other means than breadth-first search."""
+
+    def walk_to(self, system: System, goal: Property, depth: int, memory: int) -> Schedule | None:
+        """Return a random run to a goal that is possible in real time, if a few runs of at most this depth have one."""
+
+    def await_goals(self, goals: frozenset[str]) -> None:
+        """Note that the check lacks only these witnesses, so that it can end once guided search has them."""
 
 
 class GraphRecorder(Protocol):
@@ -135,6 +148,7 @@ class Request:
         watch: a further limit, which is polled often, also during analyses. It may wait, or return a reason to stop.
         log: lists the search when it has ended; None if nobody reads that.
         work: decides when further threads join.
+        witnesses: None unless the search is part of the breadth-first lane of a check.
     """
 
     system: System
@@ -161,6 +175,7 @@ class Request:
     watch: Watch | None = None
     log: SearchLog | None = None
     work: Work = field(default_factory=Work)
+    witnesses: WitnessSource | None = None
 
     @property
     def has_plain_store(self) -> bool:

@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING
 
 from dscheck.base.limits import LimitReached
 from dscheck.model_checking.model.constraints import constrained
-from dscheck.model_checking.model.system import System
+from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.pipeline.lowering import lower_without_drift
 from dscheck.model_checking.search.exploration import Exploration, Violation
+from dscheck.model_checking.semantics.replay import Schedule
 from dscheck.model_checking.verdicts.running_check import RunningCheck
 
 if TYPE_CHECKING:
@@ -56,6 +57,12 @@ class CheckRuns:
     def confirmed(self, found: Exploration, search: Callable[[System], Exploration]) -> Exploration:
         """See `RunEditor`."""
         return in_real_time(self._check, found, lambda variant: search(constrained(variant)))
+
+    def walk_to(self, system: System, goal: Property, depth: int, memory: int) -> Schedule | None:
+        """See `RunEditor`."""
+        from dscheck.model_checking.pipeline.witnesses import witness_of_walks
+
+        return witness_of_walks(system, goal, depth, memory)
 
     def shorter(self, violation: Violation, poll: Callable[[], None] = lambda: None) -> Iterator[Violation]:
         """See `RunEditor`. Deleting steps may make a timed run impossible, so its result is confirmed first."""

@@ -27,6 +27,7 @@ from dscheck.model_checking.semantics.step import Transition, rule_transitions
 
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.local_steps import LocalStepperFactory
+    from dscheck.model_checking.engines.request import WitnessSource
 
 _RealStart = Callable[[State], State]
 _MAX_REPEATED_STEPS = 10_000
@@ -156,6 +157,7 @@ class ReductionContext:
         is_search_small: tests whether the unreduced search ends sooner than a long analysis; None to analyse anyway.
         is_strict: see `Request`.
         needs_shortest: likewise.
+        witnesses: likewise.
     """
 
     wanted: Collection[str]
@@ -167,6 +169,7 @@ class ReductionContext:
     is_search_small: Callable[[], bool] | None = None
     is_strict: bool = False
     needs_shortest: bool = True
+    witnesses: WitnessSource | None = None
     log: ProofLog = field(default_factory=ProofLog)
 
     @property

@@ -4,6 +4,7 @@ Counterexamples, witnesses and the evidence against vacuity come from exact runs
 
 1. Exact searches within its budgets, and random runs, look for all that the abstraction may exercise. If it omits
    orders, the remaining attempts take turns with the last of these searches, to show that the rest never runs.
+   Exact zones are so many that a timed check also takes its witnesses from random runs and from guided search.
 2. If a goal lacks its witness, or anything is missing under `--strict`, the remaining attempts and the exact search
    continue, since either may settle it. After a basic attempt only the search for witnesses does.
 3. What is still missing stays in `only_abstract`, and becomes the warning `unconfirmed`.
@@ -14,13 +15,15 @@ from collections.abc import Sequence
 from contextlib import closing, suppress
 from dataclasses import replace
 
+from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import LimitReached, SearchEnd, guarded, memory_limit
+from dscheck.base.property_kinds import Method
 from dscheck.model_checking.engines.merging import FINISHED, NOT_SHORTEST, merge, with_notes
 from dscheck.model_checking.engines.precedence import immediate_delivery
 from dscheck.model_checking.engines.reductions.attempts import Attempt, Order
 from dscheck.model_checking.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.model_checking.engines.reductions.race import Race
-from dscheck.model_checking.engines.thresholds import IMMEDIATE_STATES, WALK_LENGTH
+from dscheck.model_checking.engines.thresholds import IMMEDIATE_STATES, STATES_BEFORE_WALKS, WALK_LENGTH
 from dscheck.model_checking.engines.zone_merging import Confirmation
 from dscheck.model_checking.model.system import System
 from dscheck.model_checking.search.exploration import Coverage, Exploration
@@ -69,6 +72,7 @@ class _ExactRuns:
         self._problem = problem
         self._context = context
         self._explore = explore
+        self._source = None if problem.system.timing is None else context.witnesses
         self._covered = Coverage()
         self._witnesses: dict[str, Schedule] = {}
         self._prioritised: set[str] = set()  # the goals whose witnesses may not be shortest
@@ -121,16 +125,21 @@ class _ExactRuns:
                 return
             if budget > self._states or (is_basic and self._missing().goals):
                 confirmation = Confirmation(self._missing(), budget, awaits_goals=is_basic)
+                if number == 0 and self._source is not None:
+                    confirmation = replace(confirmation, goal_budget=STATES_BEFORE_WALKS)
                 exact = self._explore(replace(self._problem, confirmation=confirmation))
                 if is_basic:
                     self.add_last(exact)
                 else:
                     self._add_with_limit(exact)
+                if number == 0 and exact.end is SearchEnd.MAX_STATES:
+                    self._take_other_witnesses()
                 if exact.end is not SearchEnd.FOUND:
                     return
             if number == 0:
                 self._walk()
                 self._deliver_immediately()
+                self._take_other_witnesses()
 
     def needs_more(self) -> bool:
         """Return whether the remaining attempts continue."""
@@ -183,6 +192,25 @@ class _ExactRuns:
         with suppress(LimitReached, MemoryError), guarded(limits):
             for covered in self._context.walks(self._problem.system, self._missing(), depth, memory):
                 self._covered = self._covered.union(covered)
+
+    def _take_other_witnesses(self) -> None:
+        """Walk to each missing goal, and let guided search know which remain."""
+        if self._source is None or self._decided is not None:
+            return
+        system = self._problem.system
+        limits = self._context.limits()
+        depth = WALK_LENGTH * self._proof.statistics.depth
+        goals = [
+            prop for prop in system.properties if prop.method is Method.GOAL and prop.name in self._missing().goals
+        ]
+        with suppress(LimitReached, MemoryError, Refused), guarded(limits):
+            for goal in goals:
+                if witness := self._source.walk_to(system, goal, depth, memory_limit(limits.max_memory)):
+                    self._witnesses[goal.name] = witness
+                    self._prioritised.add(goal.name)
+                    self._covered = self._covered.union(Coverage(goals=frozenset({goal.name})))
+        if not self._context.is_strict:  # Otherwise the exact search may have more to confirm.
+            self._source.await_goals(self._missing().goals)
 
     def _deliver_immediately(self) -> None:
         """Add the witnesses among the runs that delay no message. Finding none there proves nothing."""

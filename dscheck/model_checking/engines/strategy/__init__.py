@@ -94,7 +94,7 @@ def explore_system(
         return with_notes(found, *plan) if explain else found
 
     if lanes is not None:
-        result = search_lane(replace(request, watch=lanes.watch), lanes.scout.analyses)
+        result = search_lane(replace(request, watch=lanes.watch, witnesses=lanes), lanes.scout.analyses)
     elif search is not None:
         own = TwoLanes(request, search, reduce)
         lane = replace(request, watch=own.watch, observer=own.observe)

@@ -221,6 +221,7 @@ def context_of(request: Request, wanted: Collection[str], cache: AnalysisCache) 
         walks=walks,
         is_strict=request.is_strict,
         needs_shortest=request.needs_shortest,
+        witnesses=request.witnesses,
     )
 
 

@@ -24,8 +24,9 @@ from dscheck.model_checking.engines.reductions.interface import AnalysisCache
 from dscheck.model_checking.engines.request import Guide, Request, Watch
 from dscheck.model_checking.engines.strategy.reduced import ReducedSearch
 from dscheck.model_checking.engines.thresholds import MIN_PERMUTATIONS, SCOUT_RETRY_STATES
-from dscheck.model_checking.model.system import System
+from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.search.exploration import Exploration, Violation
+from dscheck.model_checking.semantics.replay import Schedule
 
 # The reductions that the scout may use. Each of the others either repeats the search after a violation, or adds runs
 # and so can only prove a property.
@@ -43,6 +44,9 @@ class RunEditor(Protocol):
 
     def shorter(self, violation: Violation, poll: Callable[[], None]) -> Iterator[Violation]:
         """Yield ever shorter runs. `poll` must be called often, and may wait or raise."""
+
+    def walk_to(self, system: System, goal: Property, depth: int, memory: int) -> Schedule | None:
+        """See `WitnessSource`. The breadth-first lane calls this, also while the scout calls another method."""
 
 
 class Scout:

@@ -13,7 +13,7 @@ other schedules.
 """
 
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from enum import Enum, auto
 from functools import cached_property, partial
@@ -35,9 +35,11 @@ from dscheck.model_checking.engines.thresholds import (
     STATES_PER_GUIDED_STATE,
     TIMED_STATES_PER_GUIDED_STATE,
 )
+from dscheck.model_checking.model.system import Property, System
 from dscheck.model_checking.search.cycle_schedule import grace_seconds
 from dscheck.model_checking.search.exploration import Exploration
 from dscheck.model_checking.search.queries import decisive_cycles, queries_of
+from dscheck.model_checking.semantics.replay import Schedule
 
 _WHOLE_GRAPH_METHODS = frozenset({Method.COUNTERS, Method.TRAPS, Method.PROBABILITIES})  # No single run decides them.
 _IDLE_SECONDS = 0.02
@@ -68,6 +70,8 @@ class TwoLanes:
         self._shares = Shares(request.options)
         self._request = request
         self._mode = mode
+        self._editor = editor
+        self._awaited_goals: frozenset[str] = frozenset()  # all that a proof lacks, once there is one
         is_limited = request.limits.max_states is not None or request.limits.max_depth is not None
         self._order = _order_of(request, mode, is_limited=is_limited)
         self._has_cutoff = not (is_limited or mode.needs_shortest)
@@ -134,7 +138,7 @@ class TwoLanes:
         if self.scout.has_found:
             self._announce_counterexample()
             self._is_cut_off = self._is_cut_off or (self._has_cutoff and self._shares.is_cutoff_due)
-        if self._is_cut_off:
+        if self._is_cut_off or (self.scout.runs is not None and self._completes_proof(self.scout.runs.witnesses)):
             return SearchEnd.CUTOFF
         return None if self._request.watch is None else self._request.watch()
 
@@ -144,6 +148,18 @@ class TwoLanes:
         if self._request.observer is not None:
             has_counterexample = progress.has_counterexample or self.scout.has_found
             self._request.observer(replace(progress, has_counterexample=has_counterexample))
+
+    def walk_to(self, system: System, goal: Property, depth: int, memory: int) -> Schedule | None:
+        """See `WitnessSource`."""
+        return None if self._editor is None else self._editor.walk_to(system, goal, depth, memory)
+
+    def await_goals(self, goals: frozenset[str]) -> None:
+        """See `WitnessSource`. With liveness, the proof may be of the safety properties alone."""
+        if self._order is _Order.SIDE_BY_SIDE and not any(prop.instances for prop in self._request.system.properties):
+            self._awaited_goals = goals
+
+    def _completes_proof(self, reached: Iterable[str]) -> bool:
+        return bool(self._awaited_goals) and self._awaited_goals.issubset(reached)
 
     def _announce_counterexample(self) -> None:
         if not self._is_announced:
@@ -191,7 +207,7 @@ class TwoLanes:
     def _pace_scout(self) -> SearchEnd | None:
         """Wait in the scout's thread until it is within its share of the time. Return a reason if it must stop."""
         self._shares.charge_scout(self.scout.guide.helper_seconds)
-        while not self._thread.stop_requested.is_set():
+        while not (self._thread.stop_requested.is_set() or self._completes_proof(self.scout.guide.reached)):
             if not self._is_breadth_first_running:
                 return None
             if self._shares.may_scout_run(is_equal=self.scout.has_found or self._expects_to_find):

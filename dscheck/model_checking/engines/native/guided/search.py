@@ -144,11 +144,17 @@ class GuidedSearch:
             start = time.thread_time()
             target = self.totals.states + self._slice
             self.advance(min(states, target))
+            guide.reached = self._reached_goals()
             if time.thread_time() - start > _SLICE_SECONDS:
                 self._slice = max(1, self._slice // 2)
             elif target <= states:
                 self._slice = min(2 * self._slice, _MAX_SLICE)
         return None
+
+    def _reached_goals(self) -> frozenset[str]:
+        runs = self._c.guided_runs(self._handle)
+        first = self._numbers.queried_true
+        return frozenset(name for name, formula in self._queries.reachable.items() if runs[first + formula].length)
 
     def _halt(self) -> None:
         with self._handle_lock:
