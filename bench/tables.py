@@ -185,6 +185,28 @@ def large_shipped_checks() -> dict[str, Workload]:
 
 SHIPPED_CHECKS = Table("the larger checks of the example specs, to notice a slowdown", large_shipped_checks(), cap=60)
 
+# --- Real time ---
+
+TIMED = Table(
+    "timed checks that need the attempts without time and without delays, and others that these must not slow down",
+    {
+        "lease": own_check(model("epoch_lease"), "safe"),
+        "lease-3-epochs": own_check(model("epoch_lease"), "safe", "--set EPOCHS=3 --set RENEWALS=0"),
+        "lease-writers": own_check(model("epoch_lease"), "writers"),
+        "lease-untimed": own_check(model("epoch_lease"), "writers", "--set timed=false"),
+        "lease-hasty": own_check(model("epoch_lease"), "safe", "--set WAITS_AFTER_BOOT=false"),
+        "lease-trusting": own_check(model("epoch_lease"), "safe", "--set TRUST=10s"),
+        "grants-3": own_check(model("cache_grants"), "safe", "--set N=3"),
+        # These depend on their delays.
+        "ballots": own_check(model("ballot_lease"), "safe"),
+        "caches": own_check(model("cache_leases"), "safe"),
+        "raft-election": own_check(model("raft_election"), "three"),
+        **{name: HOLDING.rows[name] for name in ("csma-4", "heartbeats-3", "kubernetes-3")},
+    },
+    {"one-worker": ONE_WORKER},
+    cap=90,
+)
+
 # --- Bugs ---
 
 
@@ -411,6 +433,7 @@ TABLES = {
     "holding": HOLDING,
     "overhead": OVERHEAD,
     "shipped": SHIPPED_CHECKS,
+    "timed": TIMED,
     "largest": LARGEST,
     "bugs": BUGS,
     "stores": STORES,

@@ -101,9 +101,11 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 @pytest.fixture(scope="session", autouse=True)
 def no_proof_beside_search() -> Iterator[None]:
-    """On a slow machine, a proof from histories would end a search at any count. Its own tests set a delay."""
+    """On a slow machine, a proof beside a search would end it at any count. Their own tests set a delay."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("dscheck.model_checking.pipeline.history_lane.HISTORY_DELAY", math.inf)
+        patch.setattr("dscheck.model_checking.pipeline.relaxed_lane.RELAXED_DELAY", math.inf)
+        patch.setattr("dscheck.model_checking.pipeline.relaxed_lane.UNTIMED_RELAXED_DELAY", math.inf)
         patch.setattr("dscheck.model_checking.pipeline.history_lane.HISTORY_MANY_PROCESSES", math.inf)
         yield
 

@@ -16,8 +16,8 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import replace
 
-from dscheck.model_checking.engines.relabelling import marked, renamed
-from dscheck.model_checking.model.domains import Domain, Id, Int, List, Record, Stamp, holds_stamps
+from dscheck.model_checking.engines.relabelling import renamed
+from dscheck.model_checking.model.domains import Domain, Id, Int, List, Record, Stamp, holds_stamps, marked
 from dscheck.model_checking.model.expressions import Read
 from dscheck.model_checking.model.layout import Layout, State, layout_of
 from dscheck.model_checking.model.system import System

@@ -1,8 +1,7 @@
 """Replacing the numbers inside a value: process IDs, and whatever else is marked as an ID for that purpose."""
 
-from collections.abc import Callable, Mapping
-from dataclasses import replace
-from typing import Protocol, cast
+from collections.abc import Mapping
+from typing import Protocol
 
 from dscheck.model_checking.model.domains import (
     Bag,
@@ -26,24 +25,6 @@ class Labels(Protocol):
     """The new number for each old one."""
 
     def __getitem__(self, old: int, /) -> int: ...
-
-
-def marked(domain: Domain, mark: Callable[[Domain], Domain]) -> Domain:
-    """Apply `mark` to every part of a domain, innermost first. It must turn records into records."""
-    match domain:
-        case Optional(inner):
-            domain = Optional(marked(inner, mark))
-        case Set(element) | Bag(element) | List(element):
-            domain = replace(domain, element=marked(element, mark))
-        case Map(key, image):
-            domain = Map(marked(key, mark), marked(image, mark))
-        case Tuple(items):
-            domain = Tuple(tuple(marked(item, mark) for item in items))
-        case Record(name, fields):
-            domain = Record(name, tuple((field, marked(inner, mark)) for field, inner in fields))
-        case Message(kinds):
-            domain = Message(tuple(cast("Record", marked(kind, mark)) for kind in kinds))
-    return mark(domain)
 
 
 def renamed(domain: Domain | None, value: Value, ids: Mapping[str, Labels]) -> Value:

@@ -15,11 +15,11 @@ from dscheck.model_checking.engines.ranking import is_ranked
 from dscheck.model_checking.engines.search_log import SearchLog
 from dscheck.model_checking.engines.thresholds import MANY_SYMMETRIC_PROCESSES, SLOWDOWN_BY_SYMMETRY
 from dscheck.model_checking.engines.turns import Turn
+from dscheck.model_checking.engines.witness_source import WitnessSource
 from dscheck.model_checking.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model_checking.model.layout import State
-from dscheck.model_checking.model.system import Property, System
+from dscheck.model_checking.model.system import System
 from dscheck.model_checking.search.queries import Queries
-from dscheck.model_checking.semantics.replay import Schedule
 
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.native.bytecode.compiler import Compiled
@@ -103,16 +103,6 @@ class Work:
     transitions: int = 0
 
 
-class WitnessSource(Protocol):
-    """Finds the witnesses that a timed proof lacks, by other means than breadth-first search."""
-
-    def walk_to(self, system: System, goal: Property, depth: int, memory: int) -> Schedule | None:
-        """Return a random run to a goal that is possible in real time, if a few runs of at most this depth have one."""
-
-    def await_goals(self, goals: frozenset[str]) -> None:
-        """Note that the check lacks only these witnesses, so that it can end once guided search has them."""
-
-
 class GraphRecorder(Protocol):
     """Takes the state graph of a native search that has no reductions or bounds, one worker and the plain store."""
 
@@ -149,6 +139,7 @@ class Request:
         log: lists the search when it has ended; None if nobody reads that.
         work: decides when further threads join.
         witnesses: None unless the search is part of the breadth-first lane of a check.
+        may_lose_runs: whether the caller catches `NotConfirmed`, which allows symmetry beside monotonic clocks.
     """
 
     system: System
@@ -176,6 +167,7 @@ class Request:
     log: SearchLog | None = None
     work: Work = field(default_factory=Work)
     witnesses: WitnessSource | None = None
+    may_lose_runs: bool = False
 
     @property
     def has_plain_store(self) -> bool:

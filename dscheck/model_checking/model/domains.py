@@ -17,9 +17,10 @@ Sorting uses `order_key`, because Python's `<` does not order None or sets.
 """
 
 from collections.abc import Callable, Collection, Iterator
+from dataclasses import replace
 from functools import cached_property
 from itertools import combinations, product
-from typing import Any
+from typing import Any, cast
 
 from dscheck.base.record import record
 
@@ -296,6 +297,24 @@ def inner_domains(domain: Domain) -> tuple[Domain, ...]:
             return parts
         case _:
             return ()
+
+
+def marked(domain: Domain, mark: Callable[[Domain], Domain]) -> Domain:
+    """Apply `mark` to every part of a domain, innermost first. It must turn records into records."""
+    match domain:
+        case Optional(inner):
+            domain = Optional(marked(inner, mark))
+        case Set(element) | Bag(element) | List(element):
+            domain = replace(domain, element=marked(element, mark))
+        case Map(key, image):
+            domain = Map(marked(key, mark), marked(image, mark))
+        case Tuple(items):
+            domain = Tuple(tuple(marked(item, mark) for item in items))
+        case Record(name, fields):
+            domain = Record(name, tuple((field, marked(inner, mark)) for field, inner in fields))
+        case Message(kinds):
+            domain = Message(tuple(cast("Record", marked(kind, mark)) for kind in kinds))
+    return mark(domain)
 
 
 def element_of(domain: Domain) -> Domain:

@@ -92,7 +92,9 @@ class Durations:
 
     def without_bounds(self) -> Durations:
         """Return the settings under `timed = false`."""
-        return replace(self, timers={}, drift={}, delay=None, pauses={}, ignored=True)
+        return replace(
+            self, timers={}, drift={}, offsets={}, monotonic=frozenset(), delay=None, pauses={}, ignored=True
+        )
 
     def shown(self) -> dict[str, str]:
         """Return the settings that a report lists, as text."""
@@ -126,7 +128,8 @@ def resolve_durations(
         resolver.written |= dict.fromkeys(resolver.keys_of(override, paused), (override.value, override))
     durations = resolver.durations(paused)
     if not timed:
-        durations = replace(durations.without_bounds(), ignored_timers=tuple(durations.timers))
+        noted = durations if durations.offsets else None  # The time after `until` may be of another clock.
+        durations = replace(durations.without_bounds(), ignored_timers=tuple(durations.timers), noted=noted)
     elif not resolver.errors:
         resolver.refuse_unused(durations, paused)
     return durations, list(dict.fromkeys(resolver.errors))

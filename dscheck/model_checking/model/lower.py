@@ -127,7 +127,8 @@ def lower(
         from dscheck.model_checking.model.lowering.steps.tallies import validate_quorums
 
         validate_quorums(lowering)
-    if configuration.durations.offsets:
+    has_clocks = any(info.physical_clock for info in checked.processes.values())
+    if has_clocks:
         from dscheck.model_checking.model.lowering.timed.physical_clocks import validate_physical_clocks
 
         validate_physical_clocks(lowering)
@@ -156,6 +157,10 @@ def lower(
     hooks = _start_hooks(lowering)  # They may add cells, which need initial values.
     initial = _initial_values(lowering)
     rules = with_pauses(lowering, rules)
+    if (relaxation := configuration.relaxation) and relaxation.has_cone:
+        from dscheck.model_checking.model.lowering.timed.cone import in_cone
+
+        rules, hooks = in_cone(lowering, rules, hooks, properties_of(lowering), keeps_errors=relaxation.keeps_errors)
     timing = has_come = None
     if deadlines:
         from dscheck.model_checking.model.lowering.timed.real_time import RealTime
@@ -210,6 +215,10 @@ def lower(
         from dscheck.model_checking.model.lowering.timed.physical_clocks import with_physical_clocks
 
         system = with_physical_clocks(lowering, deadlines, system)
+    elif has_clocks:
+        from dscheck.model_checking.model.lowering.timed.erased_times import with_erased_times
+
+        system = with_erased_times(lowering, system)
     return with_initial_counts(system)
 
 

@@ -38,6 +38,7 @@ INTEGER = Int(-NATURAL.high, NATURAL.high)
 ZONE_VARIABLE = Int(1 - NATURAL.high, NATURAL.high)
 TIME = Record("time·", (("variable", INTEGER), ("shift", INTEGER)))
 DIFFERENCE = Record("difference·", (("end", TIME), ("start", TIME)))  # No variable of a spec holds one.
+ERASED_TIME = "erased time·"  # The name of the record that replaces a time; see `lowering/timed/erased_times.py`.
 TIME_KEY = Record("time", (("variable", INTEGER),))
 PULSE_KEY = Record("pulse·", ())  # Of the hidden timer that shows that time diverges; see `clock_variants.py`.
 EMPTY_CLOCK_ZONE: Value = ((), (1,))

@@ -104,7 +104,7 @@ def plans_of(
             if configuration is not None:
                 plan = Plan(member.name.name, configuration, member.expectation, line, opened, given)
                 plans.append(_steered(checked, check, plan))
-                if opened and configuration.durations.offsets:
+                if opened and any(info.physical_clock for info in checked.processes.values()):
                     message = f"`{opened[0]} = every` cannot be combined with a physical or monotonic clock"
                     errors.append(Diagnostic("DS0513", message, check.name.span, help="give the constant a value"))
                 elif opened and (configuration.durations.restricts_runs or configuration.pause):

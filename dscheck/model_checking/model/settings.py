@@ -43,6 +43,21 @@ OnCut = Literal["wait", "drop"]
 
 
 @record
+class Relaxation:
+    """What an attempt at a proof changes beside the settings; see `relaxations.py`.
+
+    Attributes:
+        persistent: The ordinary kinds of message that it makes persistent.
+        has_cone: Whether it drops what its properties do not depend on.
+        keeps_errors: Whether that cone keeps everything that can fail.
+    """
+
+    persistent: frozenset[str]
+    has_cone: bool = False
+    keeps_errors: bool = False
+
+
+@record
 class Configuration:
     """The effective settings of one check.
 
@@ -76,6 +91,7 @@ class Configuration:
         parameters: The overridden parameters of timing blocks, by `block.param`.
         unrounded: In a spec with a timing block, the other value of each constant that `/` has rounded down.
         takes_other_answer: Whether the lowering resolves its doubts the opposite way. No setting selects this.
+        relaxation: None except in an attempt at a proof.
     """
 
     constants: Mapping[str, Constant]
@@ -114,6 +130,7 @@ class Configuration:
     on_cut: OnCut = "wait"
     takes_other_answer: bool = field(default=False, repr=False)
     unrounded: Mapping[str, Constant] = field(default_factory=dict, repr=False)
+    relaxation: Relaxation | None = field(default=None, repr=False)
 
     def network_budget(self, fault: str) -> int | None:
         """Return the budget of one of the `NETWORK_FAULTS`, or None if it is unlimited."""
@@ -136,7 +153,11 @@ class Configuration:
 
     def is_persistent(self, message: syntax.Message) -> bool:
         """Return whether messages of this kind can be delivered any number of times."""
-        return self.duplicate is None or message.kept
+        return self.duplicate is None or message.kept or self.relaxes(message.name.name)
+
+    def relaxes(self, kind: str) -> bool:
+        """Return whether an attempt at a proof has made this kind of message persistent."""
+        return self.relaxation is not None and kind in self.relaxation.persistent
 
     def may_crash(self, process: str) -> bool:
         """Return whether a process of this set can crash."""
@@ -148,7 +169,7 @@ class Configuration:
 
     def may_set_back(self, process: str) -> bool:
         """Return whether a clock of this set can be set back. One without an offset always shows real time."""
-        return process in self.clock_back and self.total != 0 and self.durations.offsets[process] > 0
+        return process in self.clock_back and self.total != 0 and self.durations.offsets.get(process, 0) > 0
 
     def may_recover(self, process: str) -> bool:
         """Return whether this process set has a recovery budget."""
@@ -348,6 +369,8 @@ class _ConfigurationBuilder:
         durations, errors = resolve_durations(self.checked, self.constants, of_time, faults["pause"], timed=timed)
         if self.errors or errors:
             return None, self.errors + errors
+        if not timed:
+            faults["clock_back"] = {}  # Times already compare in both ways.
         configuration = Configuration(
             self.constants, early=early, only=only, deadlock=deadlock, assumptions=assumptions, **network, **faults
         )

@@ -1,4 +1,4 @@
-"""The system against which recorded runs are validated: it ignores time, but allows all that the timed system does.
+"""The system for recorded runs and for proofs without time: it ignores time, but allows all that the timed one does.
 
 `timed = false` alone would not. There a timer runs until its timeout is handled, whereas with time it can expire and
 wait, so that other steps see it stopped. Such a timer gets a step `expiry` that needs no time to pass. Pauses and
@@ -29,17 +29,19 @@ def lower_without_time(
     """Lower a spec without its durations, delays and `within` properties, and without pauses unless it `keeps_pauses`.
 
     With `notes_time`, the caller can add time again: each `start` reports its duration, pauses stay, and a `within`
-    property stays without its deadline.
+    property stays without its deadline. Only a relaxation may have clocks or ordinary votes.
 
     Raises:
         SpecError: The spec is invalid under this configuration.
     """
     checked = with_always_as_invariants(checked)
     durations = configuration.durations
-    refuse_physical_clocks(checked, "a recorded trace cannot be compared with a spec")
-    refuse_tallies(checked, configuration, "a recorded trace cannot be compared with a spec")
+    for_traces = configuration.relaxation is None
+    if for_traces:
+        refuse_physical_clocks(checked, "a recorded trace cannot be compared with a spec")
+        refuse_tallies(checked, configuration, "a recorded trace cannot be compared with a spec")
     if not (durations.is_timed or configuration.pause):
-        return lower(checked, configuration, for_traces=True)
+        return lower(checked, configuration, for_traces=for_traces)
     only = configuration.only
     keeps_pauses |= notes_time
     if notes_time:
@@ -47,7 +49,10 @@ def lower_without_time(
     elif durations.within:
         only = frozenset(checked.properties if only is None else only).difference(durations.within)
     pause = configuration.pause if keeps_pauses else {}
-    unbounded = replace(durations.without_bounds(), noted=durations if notes_time else None)
+    evaluates_durations = notes_time or not for_traces  # A proof must have their run-time errors.
+    unbounded = replace(
+        durations.without_bounds(), noted=(durations.noted or durations) if evaluates_durations else None
+    )
     untimed = replace(configuration, durations=unbounded, pause=pause, only=only)
     timers_only = replace(durations, delay=None)  # This and the omitted properties could be refused with time.
     timed = lower(checked, replace(configuration, durations=timers_only, only=frozenset(), assumptions=frozenset()))
@@ -58,7 +63,7 @@ def lower_without_time(
         )
         for name in expiries
     }
-    system = lower(checked, untimed, for_traces=True, expired=flags)
+    system = lower(checked, untimed, for_traces=for_traces, expired=flags)
     unordered = Lowering(checked, untimed).unordered
     for name, rule in expiries.items():
         may_pause = not keeps_pauses and configuration.may_pause(name.partition(".")[0])

@@ -6,7 +6,7 @@ from typing import Any, assert_never
 from dscheck.base.time_units import time_text
 from dscheck.model_checking.model import domains
 from dscheck.model_checking.model.domains import Domain, Value, order_key
-from dscheck.model_checking.model.physical_time import DIFFERENCE, KNOWN_IN, TIME
+from dscheck.model_checking.model.physical_time import DIFFERENCE, ERASED_TIME, KNOWN_IN, TIME
 
 NodeNames = Mapping[tuple[str, int], str]  # by process set and index
 
@@ -59,6 +59,8 @@ def show(
             return "{" + ", ".join(f"{text(k, key)}: {text(v, inner)}" for k, v in value) + "}"
         case domains.Record() if domain == TIME:
             return _show_time(*value)
+        case domains.Record(name) if name == ERASED_TIME:
+            return "some time"
         case domains.Record() if domain == DIFFERENCE:
             end, start = value
             if end[0] == start[0] == 0:  # An integer in the place of a difference.

@@ -23,7 +23,8 @@ and `timing` blocks need no search, and go through `verdicts.block_results`.
 Most checks end in their first search. A large one runs two side by side, which the code calls *lanes*. The guided lane,
 or *scout*, looks for deep bugs in a thread of its own. `runs` confirms and shortens what it finds, but it never shows
 that a property holds. The breadth-first lane can do both, and knows the scout only as one more reason to stop,
-`Request.watch`. `history_lane` may run a SAT solver beside them.
+`Request.watch`. `history_lane` may run a SAT solver beside them, and `relaxed_lane` takes turns with them to prove
+safety without time or without delays.
 
 The breadth-first lane goes through these modules, from the outside in. Each may call the next several times, and `-v`
 lists the searches. `engines.thresholds` has the numbers of states at which each begins or gives up.

@@ -1,4 +1,4 @@
-"""The main searches of a check: its breadth-first lane, and the scout and the proof that run beside all of that."""
+"""The main searches of a check: its breadth-first lane, and the scout and the proofs that run beside all of that."""
 
 import time
 from collections.abc import Mapping
@@ -11,6 +11,7 @@ from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.engines.strategy.two_lanes import TwoLanes
 from dscheck.model_checking.model.constraints import constrained
 from dscheck.model_checking.pipeline.history_lane import HistoryLane
+from dscheck.model_checking.pipeline.relaxed_lane import RelaxedLane
 from dscheck.model_checking.pipeline.runs import CheckRuns
 from dscheck.model_checking.search.exploration import Exploration, Violation
 from dscheck.model_checking.search.queries import max_channel_length
@@ -46,8 +47,9 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         log=check.log,
     )
     histories = HistoryLane(check, request)
-    watched = replace(request, watch=lambda: check.watch() or histories.watch())
+    watched = replace(request, watch=lambda: check.watch() or histories.watch() or relaxed.watch())
     lanes = TwoLanes(watched, check.search_mode(), options.reduce, runs)
+    relaxed: RelaxedLane = RelaxedLane(check, request, lanes.lacks_safety)
     lane = replace(check, observer=lanes.observe, lanes=lanes)
     remaining = lane
     lassos: Mapping[str, Violation] = {}
@@ -61,7 +63,7 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
         remaining, result, lassos = search_timed_liveness(lane, partial(_search, recorder=recorder))
         return result
 
-    exploration = histories.run_with(partial(lanes.run_with, breadth_first))
+    exploration = histories.run_with(lambda: relaxed.run_with(partial(lanes.run_with, breadth_first)))
     # The lassos at drift 0 stand for those properties, which `remaining` no longer checks.
     violations = {name: violation for name, violation in exploration.violations.items() if name not in lassos}
     seconds = max(exploration.statistics.seconds, request.elapsed())  # A resumed search includes earlier processes.

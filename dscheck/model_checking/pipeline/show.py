@@ -46,11 +46,12 @@ def show_reductions(path: Path, options: CheckOptions) -> str:
     """Describe which reductions apply to the first selected check, and why the others do not."""
     from dscheck.model_checking.engines.reductions.description import describe_reductions
     from dscheck.model_checking.engines.sat_proofs.description import describe_proof
+    from dscheck.model_checking.model.relaxations import describe_relaxations
 
     system = _first_system(path, options)
     reasons = partial(why_ordered, read_spec(system.source))
     reductions = describe_reductions(constrained(system), reasons, local_stepper, coverage_of_walks)
-    return "\n".join([*reductions, *describe_proof(system)])
+    return "\n".join([*reductions, *describe_relaxations(system), *describe_proof(system)])
 
 
 def graph_of(path: str, options: CheckOptions) -> StateGraph:

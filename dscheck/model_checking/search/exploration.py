@@ -5,7 +5,7 @@ Executions are stored as schedules. `semantics.replay` must confirm each one bef
 
 import builtins
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import field, replace
 from typing import Any
 
 from dscheck.base.limits import MAX_CHANNEL_LENGTH, SearchEnd
@@ -173,6 +173,16 @@ class Exploration:
         violation = self.violations[name]
         bound = self.depths.get(name, -1) + 1
         return bound if violation.loop is None and bound < violation.length else None
+
+    def as_confirmed(self) -> Exploration:
+        """Return the result if no run did what only an abstraction has done."""
+        missing = self.only_abstract or Coverage()
+        return replace(
+            self,
+            fired=tuple(0 if rule in missing.rules else count for rule, count in enumerate(self.fired)),
+            branches=bytes(0 if at in missing.branches else taken for at, taken in enumerate(self.branches)),
+            unexercised=(*self.unexercised, *sorted(missing.premises)),
+        )
 
     @property
     def has_unproven_lengths(self) -> bool:

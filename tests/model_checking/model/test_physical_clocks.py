@@ -160,7 +160,10 @@ REFUSED = {
         "    action a when x != none and now > x:\n        pass\nprogress e for p in Node: eventually enabled(p.a)",
     ),
     "always reachable": ("DS0513", "always reachable e: true"),
-    "untimed": ("DS0513", "check c: timed = false expect holds"),
+    "untimed property": (
+        "DS0513",
+        "invariant e: forall p in Node: p.x == none or p.x <= p.now\ncheck c: timed = false expect holds",
+    ),
     "every size": ("DS0513", "check c: N = every expect holds"),
     "old reading": ("DS0513", "step s: forall p in Node: p.now >= old(p.now)"),
     "constraint": ("DS0513", "check c: constraint (forall p in Node: p.x == none or p.x < p.now) expect holds"),

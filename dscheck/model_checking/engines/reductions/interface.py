@@ -17,6 +17,7 @@ from dscheck.base.options import Limits
 from dscheck.base.record import mutable, record
 from dscheck.model_checking.engines.precedence import Precedence
 from dscheck.model_checking.engines.turns import Turn
+from dscheck.model_checking.engines.witness_source import WitnessSource
 from dscheck.model_checking.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model_checking.model.layout import State, layout_of
 from dscheck.model_checking.model.system import System
@@ -27,7 +28,6 @@ from dscheck.model_checking.semantics.step import Transition, rule_transitions
 
 if TYPE_CHECKING:
     from dscheck.model_checking.engines.local_steps import LocalStepperFactory
-    from dscheck.model_checking.engines.request import WitnessSource
 
 _RealStart = Callable[[State], State]
 _MAX_REPEATED_STEPS = 10_000
@@ -158,6 +158,7 @@ class ReductionContext:
         is_strict: see `Request`.
         needs_shortest: likewise.
         witnesses: likewise.
+        may_lose_runs: likewise.
     """
 
     wanted: Collection[str]
@@ -170,6 +171,7 @@ class ReductionContext:
     is_strict: bool = False
     needs_shortest: bool = True
     witnesses: WitnessSource | None = None
+    may_lose_runs: bool = False
     log: ProofLog = field(default_factory=ProofLog)
 
     @property

@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.base.diagnostics import Refused
-from dscheck.model_checking.engines.relabelling import marked, renamed
+from dscheck.model_checking.engines.relabelling import renamed
 from dscheck.model_checking.model.analysis.failures import FailureAnalysis
 from dscheck.model_checking.model.analysis.rewriting import map_effects
 from dscheck.model_checking.model.domains import (
@@ -24,6 +24,7 @@ from dscheck.model_checking.model.domains import (
     holds_ids,
     inner_domains,
     iteration_order_depends_on,
+    marked,
 )
 from dscheck.model_checking.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model_checking.model.expressions import Apply, Read

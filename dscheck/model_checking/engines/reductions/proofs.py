@@ -88,7 +88,7 @@ class _ExactRuns:
         self._proof = attempt.result if attempt.restore is None else attempt.restore(attempt.result)
         seen = self._proof.only_abstract
         assert seen is not None
-        self._wanted = replace(seen, branches=seen.branches & _written_branches(self._problem.system))
+        self._wanted = replace(seen, branches=seen.branches & written_branches(self._problem.system))
 
     def add(self, exact: Exploration) -> None:
         """Take the evidence of an exact search."""
@@ -232,7 +232,7 @@ class _ExactRuns:
         return (*notes, NOT_SHORTEST) if self._prioritised else notes
 
 
-def _written_branches(system: System) -> set[int]:
+def written_branches(system: System) -> set[int]:
     """Return the branch outcomes that have a block in the source. No warning says that another one never runs."""
     places = ((number, spans) for number, spans in enumerate(system.branches) if spans is not None)
     return {2 * number + side for number, spans in places for side, span in enumerate(spans) if span is not None}

@@ -120,7 +120,7 @@ class SymmetryReduction:
     def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
         """See `Reduction`."""
         require_unlimited_depth(problem.system, context.limits())
-        only_proves = problem.is_abstract or problem.merging is ZoneMerging.HULL
+        only_proves = problem.is_abstract or problem.merging is ZoneMerging.HULL or context.may_lose_runs
         sets = symmetric_sets(problem.system, context.min_permutations or 2, only_proves=only_proves)
         if problem.is_abstract:
             context.log.refusals[cls.name] = None

@@ -24,7 +24,6 @@ from dscheck.model_checking.engines.ranking import CARRIED_FIELD, NOW, POSITIONS
 from dscheck.model_checking.engines.reductions.clock_reads import ClockReads
 from dscheck.model_checking.engines.reductions.ranked_assumptions import UNBROKEN_TIE
 from dscheck.model_checking.engines.reductions.symmetry import are_instances_symmetric
-from dscheck.model_checking.engines.relabelling import marked
 from dscheck.model_checking.model.analysis.read_sets import read_by
 from dscheck.model_checking.model.analysis.traversal import EXPRESSION_CLASSES, inner_fields
 from dscheck.model_checking.model.domains import (
@@ -41,6 +40,7 @@ from dscheck.model_checking.model.domains import (
     element_of,
     holds_stamps,
     inner_domains,
+    marked,
 )
 from dscheck.model_checking.model.effects import Choose, Write
 from dscheck.model_checking.model.expressions import (

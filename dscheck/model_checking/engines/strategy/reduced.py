@@ -94,7 +94,7 @@ class ReducedSearch:
             NotConfirmed: a run of a reduced system is not a run of the original one.
         """
         request = self._request
-        problem = SearchProblem(request.system, request.stop_at, merging=request.merging)
+        problem = SearchProblem(request.system, request.stop_at, merging=request.merging, turn=request.turn)
         if request.merging is ZoneMerging.HULL:
             problem = replace(problem, reductions=("hull",))
         with showing_progress(request):
@@ -222,6 +222,7 @@ def context_of(request: Request, wanted: Collection[str], cache: AnalysisCache) 
         is_strict=request.is_strict,
         needs_shortest=request.needs_shortest,
         witnesses=request.witnesses,
+        may_lose_runs=request.may_lose_runs,
     )
 
 

@@ -71,6 +71,7 @@ class TwoLanes:
         self._request = request
         self._mode = mode
         self._editor = editor
+        self._has_proof = False
         self._awaited_goals: frozenset[str] = frozenset()  # all that a proof lacks, once there is one
         is_limited = request.limits.max_states is not None or request.limits.max_depth is not None
         self._order = _order_of(request, mode, is_limited=is_limited)
@@ -157,6 +158,11 @@ class TwoLanes:
         """See `WitnessSource`. With liveness, the proof may be of the safety properties alone."""
         if self._order is _Order.SIDE_BY_SIDE and not any(prop.instances for prop in self._request.system.properties):
             self._awaited_goals = goals
+            self._has_proof = True
+
+    def lacks_safety(self) -> bool:
+        """Return whether neither lane has a counterexample, or a proof that lacks only exact runs."""
+        return not (self.scout.has_found or self._has_proof)
 
     def _completes_proof(self, reached: Iterable[str]) -> bool:
         return bool(self._awaited_goals) and self._awaited_goals.issubset(reached)

@@ -48,7 +48,9 @@ def with_unreached_values(check: RunningCheck, exploration: Exploration) -> Expl
     invariants = [prop for prop in system.properties if prop.name in held and is_plain_invariant(prop)]
     if not invariants:
         return exploration
-    if all(one.kind != "vacuity" for one in cautions(constrained(system), exploration, check.plan.expectation)):
+    # A relaxed proof of a timed check rules out no step, so what is merely unconfirmed may well be dead.
+    exercised = exploration.as_confirmed() if exploration.proof and system.timing else exploration
+    if all(one.kind != "vacuity" for one in cautions(constrained(system), exercised, check.plan.expectation)):
         return exploration
     stored = StoredValues(Switches(system).remaining)
     for prop in invariants:

@@ -75,6 +75,10 @@ def _with_duration(lowering: Lowering, statement: syntax.StartTimer, write: Writ
     declared = (durations.noted or durations).timers.get((scope.process, statement.timer.name))
     if declared is None:
         return (write,)
+    if statement.until is not None and durations.noted:  # Only the failures of the comparison remain.
+        now = Read(reading_variable(scope.process), write.indices, TIME)
+        time = lower_expression(lowering, statement.until, scope)
+        return If(Apply("<=", (time, now), BOOL, span=statement.until.span), (), ()), write
     if statement.until is not None:
         return (_until(lowering, statement.until, write, scope),)
     checks: Effects = ()

@@ -7,4 +7,6 @@ serve specs that read a clock, starting from `physical_clocks`:
     time_comparisons, time_sets, timed_guards         comparisons of times in bodies and guards
     timed_properties, liveness_flags                  comparisons of times in properties
     renumbering                                       canonical numbers for the stored times
+
+`erased_times` replaces all of that in a check or a proof without time, and `cone` shrinks the rules of a timed proof.
 """

@@ -60,7 +60,7 @@ _ANCHORS = Read("anchors·", (), Set(_OF_VARIABLE))  # The sums that only timers
 _PHYSICAL = Literal((0, 0), _PAIR)  # The common owner of the times of all physical clocks.
 _FIRST_SUM = number(10_000)  # Above the number of any stored time, since a zone has fewer variables.
 _MISSING = Failure("absent", "a time has no entry {value}")
-_INCOMPARABLE = (
+INCOMPARABLE = (
     "the times are of different monotonic clocks, or of one before and after a recovery; send a duration instead"
 )
 
@@ -196,7 +196,7 @@ class MonotonicDeadlines(ClockDeadlines):
 
     def comparing(self, left: Expression, right: Expression, span: Span | None, using: UsingTimes) -> Effects:
         """See `ClockDeadlines`. The times are compared as written and unfolded, since either can be more precise."""
-        same_owner = Assert(_test(self._owner(left), "==", self._owner(right)), Failure("range", _INCOMPARABLE, span))
+        same_owner = Assert(_test(self._owner(left), "==", self._owner(right)), Failure("range", INCOMPARABLE, span))
         if not self._rates.value:
             return (same_owner, *using(left, right))
         form = self.fresh("form", Tuple((TIME, TIME)))

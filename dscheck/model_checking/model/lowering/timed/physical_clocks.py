@@ -21,7 +21,7 @@ from dscheck.model_checking.model.analysis.intervals import as_interval
 from dscheck.model_checking.model.analysis.read_sets import written_by
 from dscheck.model_checking.model.analysis.rewriting import map_effects, rewritten_in
 from dscheck.model_checking.model.analysis.traversal import Tree, conjuncts, parts_of
-from dscheck.model_checking.model.domains import Domain, Enum, Map, Optional, Set, element_of, inner_domains
+from dscheck.model_checking.model.domains import Domain, Enum, Map, Message, Optional, Set, element_of, inner_domains
 from dscheck.model_checking.model.effects import Effect, Effects, If, Require, Write
 from dscheck.model_checking.model.expressions import Apply, Expression, Invoke, Literal, Read
 from dscheck.model_checking.model.lowering.bodies.starts import until_in
@@ -40,7 +40,11 @@ from dscheck.model_checking.model.lowering.timed.clock_deadlines import ClockDea
 from dscheck.model_checking.model.lowering.timed.clock_steps import clock_assumptions, clock_back_rules
 from dscheck.model_checking.model.lowering.timed.liveness_flags import LivenessFlags
 from dscheck.model_checking.model.lowering.timed.renumbering import Renumbering
-from dscheck.model_checking.model.lowering.timed.time_comparisons import Comparisons, first_comparison, is_comparison
+from dscheck.model_checking.model.lowering.timed.time_comparisons import (
+    ZoneComparisons,
+    first_comparison,
+    is_comparison,
+)
 from dscheck.model_checking.model.lowering.timed.time_sets import without_sets_of_times
 from dscheck.model_checking.model.lowering.timed.timed_properties import TimedProperties
 from dscheck.model_checking.model.physical_time import (
@@ -74,11 +78,6 @@ def validate_physical_clocks(lowering: Lowering) -> None:
     """Raise a `SpecError` if the check has a setting, property or message that physical clocks exclude."""
     checked, configuration = lowering.checked, lowering.configuration
     clock = next(info.physical_clock for info in checked.processes.values() if info.physical_clock)
-    if configuration.durations.ignored:
-        message = f"`timed = false` cannot be combined with `clock {clock.kind}`"
-        raise lowering.refuse(
-            "DS0513", message, clock.span, "remove the setting; a large offset or drift comes closest"
-        )
     for name, item in lowering.selected_properties.items():
         if isinstance(item, syntax.Refines) or syntax.described(item).method in _UNSUPPORTED:
             advice = "leave it out with `only = {…}`"
@@ -87,7 +86,7 @@ def validate_physical_clocks(lowering: Lowering) -> None:
             )
     for kind, declared in checked.messages.items():
         _refuse_unordered(lowering, lowering.kind_domain(kind), declared.span)
-        if holds_times(lowering.kind_domain(kind)) and lowering.is_persistent(kind):
+        if holds_times(lowering.kind_domain(kind)) and lowering.is_persistent(kind) and not configuration.relaxes(kind):
             advice = (
                 "use an ordinary message, limit its redeliveries with `duplicate up to 1`, "
                 "and collect its senders in a set"
@@ -99,7 +98,20 @@ def validate_physical_clocks(lowering: Lowering) -> None:
             raise lowering.refuse("DS0513", message, declared.span, advice)
 
 
+def refuse_sets_of_times(lowering: Lowering, system: System) -> None:
+    """Raise a `SpecError` if a variable or an expression has times as the elements of a set or the keys of a map."""
+    for variable in system.variables:
+        _refuse_unordered(lowering, variable.domain, variable.span)
+    parts = parts_of((system.rules, system.initial, system.properties))
+    places = {part.domain: part.span for part in reversed(parts) if part.span}
+    for domain, span in (*places.items(), *((domain, None) for domain in {part.domain for part in parts})):
+        _refuse_unordered(lowering, domain, span)
+
+
 def _refuse_unordered(lowering: Lowering, domain: Domain, span: Span | None) -> None:
+    match domain:
+        case Set(Message((kind,))) if lowering.configuration.relaxes(kind.name):
+            return  # Two equal times may have different numbers, but a second copy of such a message changes nothing.
     if isinstance(domain, Set | Map) and holds_times(element_of(domain)):
         advice = "keep times in a list or as the values of a map, and aggregate them as in `max(m[k] for k in m)`"
         raise lowering.refuse("DS0513", "a time cannot be an element of a set or a key of a map", span, advice)
@@ -129,8 +141,8 @@ class _PhysicalClocks:
         self._lowering = lowering
         self._deadlines = deadlines
         self._system = system
-        self._comparisons = Comparisons(lowering, deadlines)
-        self._checks = Comparisons(lowering, deadlines, CHECKING)
+        self._comparisons = ZoneComparisons(lowering, deadlines)
+        self._checks = ZoneComparisons(lowering, deadlines, CHECKING)
         self._in_steps = TimedProperties(lowering, deadlines, system)
         self._liveness = LivenessFlags(system)
         self._observed = [
@@ -234,11 +246,7 @@ class _PhysicalClocks:
 
     def _validate(self, parts: Sequence[Expression]) -> None:
         system, lowering = self._system, self._lowering
-        for variable in system.variables:
-            _refuse_unordered(lowering, variable.domain, variable.span)
-        places = {part.domain: part.span for part in reversed(parts) if part.span}
-        for domain, span in (*places.items(), *((domain, None) for domain in {part.domain for part in parts})):
-            _refuse_unordered(lowering, domain, span)
+        refuse_sets_of_times(lowering, system)
         for rule in system.rules:
             ranges = tuple(parameter.over for parameter in rule.parameters)
             self._refuse(ranges, "the range of a parameter", "move the comparison into the `when` clause")

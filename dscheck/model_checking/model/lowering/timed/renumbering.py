@@ -5,7 +5,7 @@ Equal pairs get one number and different ones do not. So a message still finds i
 
 from collections.abc import Callable, Iterator, Sequence
 
-from dscheck.model_checking.model.domains import Bag, Enum, Id, List, Map, Message, Optional, Record, element_of
+from dscheck.model_checking.model.domains import Bag, Enum, Id, List, Map, Message, Optional, Record, Set, element_of
 from dscheck.model_checking.model.effects import Effect, Effects, ForEach, If, LetIn, Write
 from dscheck.model_checking.model.expressions import (
     Apply,
@@ -86,7 +86,7 @@ class Renumbering:
                 yield from self._numbering_time(value)
             case Optional(inner):
                 yield If(_is_none(value), (), tuple(self._numbering(as_member(value, inner))))
-            case List() | Bag() | Map():
+            case List() | Bag() | Map() | Set():
                 item = deadlines.fresh("item", element_of(value.domain))
                 part = _image(value, item) if isinstance(value.domain, Map) else item
                 yield ForEach(item.name, value, tuple(self._numbering(part)))
@@ -127,9 +127,11 @@ def with_times_replaced(value: Expression, change: Callable[[Expression], Expres
             return change(value)
         case Optional(inner):
             return Conditional(_is_none(value), value, replaced(as_member(value, inner)), domain)
-        case List(element):
+        case List(element) | Set(element):
             item = internal(f"item with times {depth}!", element)
-            return Collected("list", item.name, value, None, replaced(item), domain)
+            return Collected(
+                "set" if isinstance(domain, Set) else "list", item.name, value, None, replaced(item), domain
+            )
         case Map(keys):
             key = internal(f"key of times {depth}!", keys)
             return Collected("map", key.name, value, None, tuple_of((key, replaced(_image(value, key)))), domain)

@@ -5,7 +5,8 @@ empty. An expression cannot do that. Each one that compares times therefore beco
 temporary variable. They keep the short circuits, so that nothing fails or splits a zone that would not be evaluated.
 """
 
-from collections.abc import Iterator, Sequence
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import reduce
 
@@ -15,6 +16,7 @@ from dscheck.model_checking.model.domains import Domain, List, Message, Optional
 from dscheck.model_checking.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model_checking.model.expressions import (
     Apply,
+    Bound,
     Collected,
     Conditional,
     Connective,
@@ -70,13 +72,13 @@ def first_comparison(*expressions: Expression) -> Expression | None:
     return next(filter(is_comparison, parts_of(expressions)), None)
 
 
-class Comparisons:
+class Comparisons(ABC):
     """Rewrites the bodies of one system. `prefix` keeps the temporary variables and choices of two instances apart."""
 
-    def __init__(self, lowering: Lowering, deadlines: ClockDeadlines, prefix: str = "") -> None:
+    def __init__(self, lowering: Lowering, fresh: Callable[[str, Domain], Bound], prefix: str = "") -> None:
         self._prefix = prefix
         self._lowering = lowering
-        self._deadlines = deadlines
+        self._fresh = fresh
         self._temporaries: list[Variable] = []
         self._taken: set[str] = set()
 
@@ -170,7 +172,7 @@ class Comparisons:
                 return (*first, *self._into(result, TRUE if kind == "forall" else FALSE), loop)
         assert isinstance(whole, Apply), "definitions that compare times are refused"
         first, operands = self._values(whole.arguments)
-        names = [self._deadlines.fresh("operand", operand.domain) for operand in operands]
+        names = [self._fresh("operand", operand.domain) for operand in operands]
         if whole.operator == "<=" and names[0].domain == names[1].domain == TIME:
             effects = self._choosing(names[0], names[1], result, whole.span)
         else:
@@ -183,21 +185,9 @@ class Comparisons:
             effects = (LetIn(bound.name, operand, effects),)
         return (*first, *effects)
 
+    @abstractmethod
     def _choosing(self, left: Expression, right: Expression, result: Read, span: Span | None) -> Effects:
-        """Return the effects that choose whether `left <= right`. Two times of one variable need no zone."""
-        deadlines = self._deadlines
-        outcome = deadlines.fresh(f"{self._prefix}order", BOOL)
-
-        def ordering(one: Expression, other: Expression) -> Effects:
-            yes = deadlines.require_order(one, other, strict=False)
-            no = deadlines.require_order(other, one, strict=True)
-            return If(outcome, (yes,), (no,)), Require(deadlines.is_possible(deadlines.changes))
-
-        body = (*deadlines.comparing(left, right, span, ordering), *self._into(result, outcome))
-        by_zone = Choose(outcome.name, BOTH, body, Failure("choice", "no order"))
-        variables, shifts = zip(fields_of(left), fields_of(right), strict=True)
-        by_shifts = self._into(result, Apply("<=", shifts, BOOL))
-        return (If(Apply("==", variables, BOOL), by_shifts, (by_zone,)),)
+        """Return the effects that choose whether `left <= right`, for two bound names."""
 
     def _expanded(self, whole: Apply, operands: Sequence[Expression]) -> Expression:
         """Express an operator by simpler ones, and in the end by `<=` on two times."""
@@ -206,7 +196,7 @@ class Comparisons:
             return Apply(operator, pair, BOOL, span=whole.span)
 
         def extreme(best: Expression, other: Expression) -> Expression:
-            name = self._deadlines.fresh("best", whole.domain)
+            name = self._fresh("best", whole.domain)
             keeps = compare("<=" if whole.operator == "min" else ">=", name, other)
             return Let(name.name, best, Conditional(keeps, name, other, whole.domain), whole.domain)
 
@@ -215,7 +205,7 @@ class Comparisons:
         left, right = operands
         match whole.operator:
             case "in":
-                item = self._deadlines.fresh("item", element_of(right.domain))
+                item = self._fresh("item", element_of(right.domain))
                 return Quantified("exists", item.name, right, compare("==", left, item), BOOL)
             case "!=":
                 return negation(compare("==", left, right))
@@ -240,7 +230,7 @@ class Comparisons:
             case Record() | Tuple():
                 return conjunction(*(compare("==", *pair) for pair in zip(*map(fields_of, operands), strict=True)))
             case List():
-                at = self._deadlines.fresh("position", NATURAL)
+                at = self._fresh("position", NATURAL)
                 same = compare("==", item_at(left, at), item_at(right, at))
                 all_same = Quantified("forall", at.name, positions(left), same, BOOL)
                 return conjunction(compare("==", length(left), length(right)), all_same)
@@ -252,7 +242,7 @@ class Comparisons:
         is_extreme = whole.kind in {"min", "max"}
         total = self._temporary(Optional(whole.domain) if is_extreme else whole.domain)
         element = whole.element or number(1)
-        item = self._deadlines.fresh("item", element.domain)
+        item = self._fresh("item", element.domain)
         initial: Expression = empty_collection(whole.domain)
         result: Expression = total
         more: Expression
@@ -273,6 +263,30 @@ class Comparisons:
         adding = self._into(total, Let(item.name, element, more, whole.domain))
         loop = ForEach(whole.name, over, (*is_chosen, If(chosen, adding, ())))
         return (*first, *self._into(total, initial), loop), result
+
+
+class ZoneComparisons(Comparisons):
+    """Lets the zone decide which outcomes are possible."""
+
+    def __init__(self, lowering: Lowering, deadlines: ClockDeadlines, prefix: str = "") -> None:
+        super().__init__(lowering, deadlines.fresh, prefix)
+        self._deadlines = deadlines
+
+    def _choosing(self, left: Expression, right: Expression, result: Read, span: Span | None) -> Effects:
+        """Two times of one variable need no zone."""
+        deadlines = self._deadlines
+        outcome = deadlines.fresh(f"{self._prefix}order", BOOL)
+
+        def ordering(one: Expression, other: Expression) -> Effects:
+            yes = deadlines.require_order(one, other, strict=False)
+            no = deadlines.require_order(other, one, strict=True)
+            return If(outcome, (yes,), (no,)), Require(deadlines.is_possible(deadlines.changes))
+
+        body = (*deadlines.comparing(left, right, span, ordering), *self._into(result, outcome))
+        by_zone = Choose(outcome.name, BOTH, body, Failure("choice", "no order"))
+        variables, shifts = zip(fields_of(left), fields_of(right), strict=True)
+        by_shifts = self._into(result, Apply("<=", shifts, BOOL))
+        return (If(Apply("==", variables, BOOL), by_shifts, (by_zone,)),)
 
 
 def _inner(value: Expression) -> Expression:

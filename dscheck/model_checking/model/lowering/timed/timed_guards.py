@@ -38,7 +38,7 @@ from dscheck.model_checking.model.lowering.context import (
 from dscheck.model_checking.model.lowering.encodings.deadlines import ZERO, number
 from dscheck.model_checking.model.lowering.formulas.failure_conditions import item_at, length, true_or_failing
 from dscheck.model_checking.model.lowering.timed.clock_deadlines import ClockDeadlines
-from dscheck.model_checking.model.lowering.timed.time_comparisons import Comparisons
+from dscheck.model_checking.model.lowering.timed.time_comparisons import ZoneComparisons
 from dscheck.model_checking.model.physical_time import INTEGER, TIME, reading_variable, variable_time
 from dscheck.model_checking.model.real_time import NATURAL
 from dscheck.model_checking.model.system import Rule, Variable
@@ -55,7 +55,7 @@ _SUFFIX = " later!"
 _ROUNDS = Literal(tuple(range(32)), List(Int(0, 31), 32))
 
 
-class TimedGuards(Comparisons):
+class TimedGuards(ZoneComparisons):
     """Builds the effects that test guards at later readings. Those effects still compare times in the ordinary way."""
 
     def __init__(self, lowering: Lowering, deadlines: ClockDeadlines) -> None:

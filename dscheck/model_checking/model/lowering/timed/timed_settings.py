@@ -31,7 +31,7 @@ def validate_real_time(lowering: Lowering) -> None:
     """Raise a `SpecError` if the check combines real time with a feature that does not support it."""
     checked = lowering.checked
     durations = lowering.configuration.durations
-    # Physical clocks refuse that setting.
+    # Beside physical clocks, these features are refused under that setting too.
     untimed = "" if durations.offsets else ", or ignore durations in this check with `timed = false`"
     for name, item in lowering.selected_properties.items() if durations.restricts_runs else ():
         if reason := _UNSUPPORTED.get(syntax.described(item).method):
