@@ -93,6 +93,7 @@ class DoubtName(Enum):
     HARMLESS_EXCEPTION = "harmless-exception", "the program does not need a thread that has died of an exception"
     SPARED_FILES = "spared-files", "the files that a power loss spares need no test"
     SILENT_NODE = "silent-node", "a node need not answer the workload"
+    NEAR_SUCCESS = "near-success", "a reply whose numbers differ from those of a success acknowledges nothing"
     LONE_NODE = "lone-node", "a node need not exchange packets with the others"
     SHIFTED_TIMES = "shifted-times", "the times in the trace do not come from a shifted clock"
 
@@ -108,6 +109,7 @@ DOUBTS_OF_RUNS = frozenset(
         DoubtName.HARMLESS_EXCEPTION,
         DoubtName.SPARED_FILES,
         DoubtName.SILENT_NODE,
+        DoubtName.NEAR_SUCCESS,
         DoubtName.LONE_NODE,
         DoubtName.SHIFTED_TIMES,
     )

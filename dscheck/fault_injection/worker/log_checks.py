@@ -14,6 +14,7 @@ The history of a `[workload]` is checked likewise, except that step 2 kills its 
 program writes is not, since its lines may be buffered.
 """
 
+from collections.abc import Iterable
 from dataclasses import replace
 from math import inf
 from pathlib import Path
@@ -203,6 +204,18 @@ class LogChecks:
             return ()
         self._cost_of_copies += verification.cpu_seconds
         return verification.violations
+
+    def outcome_of_history(self, lines: Iterable[str]) -> RunOutcome:
+        """Verify a changed copy of a workload's history. The outcome is unknown if the run is abandoned meanwhile."""
+        path = self._job.folder / f"variant-{HISTORY_NAME}"
+        with path.open("w", encoding="utf-8") as file:
+            file.writelines(lines)
+        try:
+            return self._verify(VerifyRequest(path.name)).verdict.outcome
+        except RunEnded:
+            return RunOutcome.UNKNOWN
+        finally:
+            path.unlink()
 
     def _may_explain(self) -> bool:
         is_late = run_clock.true_monotonic() > self._job.deadline + _SECONDS_AFTER_TIMEOUT

@@ -12,6 +12,7 @@ import time
 from collections.abc import Sequence
 
 from dscheck.fault_injection.config.workload import APPEND, CAS, DEQUEUE, READ, TRANSACTION, WRITE
+from dscheck.fault_injection.workload.near_successes import is_near_success
 from dscheck.fault_injection.workload.replies import (
     Aborted,
     Connection,
@@ -87,6 +88,8 @@ class Client:
         except Unanswered as error:
             others.add(self.node, request, start_time, str(error), reply)
             self._tally.add_error(self.node, request.operation, request.key, error)
+            if request.value and reply and is_near_success(request.operation, reply, self._replies.replies):
+                self._tally.add_near_success(request.value, request.operation, str(reply))
             # An indeterminate dequeue would excuse a loss, and a node that is down or follows has taken nothing.
             if request.operation == DEQUEUE and (self._replies.is_outage(error) or self._replies.is_of_follower(error)):
                 raise Aborted(str(error)) from None

@@ -14,9 +14,10 @@ Afterwards, `summary` and `with_remarks` add to the report what the driver has c
 import os
 import time
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.base.wording import counted
 from dscheck.fault_injection.config.workload import DRIVER, HISTORY_NAME, LOG, WorkloadSettings
 from dscheck.fault_injection.doubts import run_doubt, with_doubts
 from dscheck.fault_injection.messages import Failure, Job, RunEnded, Symptom
@@ -35,9 +36,11 @@ from dscheck.fault_injection.workload.messages import (
     load,
     save,
 )
+from dscheck.fault_injection.workload.near_successes import with_acknowledgements
 from dscheck.fault_injection.workload.replies import NOTHING_FOUND
 from dscheck.host import linux
 from dscheck.run_results.runs import (
+    DoubtScope,
     InjectedFault,
     NodeOperations,
     OtherReply,
@@ -167,6 +170,23 @@ class WorkloadControl:
         if verdict.outcome is RunOutcome.FAILED and verdict.findings:
             return self._with_anomaly(verdict, faults)
         return verdict
+
+    def with_near_successes(self, verdict: RunVerdict, verify: Callable[[Iterable[str]], RunOutcome]) -> RunVerdict:
+        """Doubt an acceptance that needs some replies to be no successes. `verify` decides the lines of a history."""
+        state = self._state()
+        if verdict.outcome is not RunOutcome.ACCEPTED or state is None or not state.near_successes:
+            return verdict
+        with (self._job.folder / HISTORY_NAME).open(encoding="utf-8") as history:
+            if verify(with_acknowledgements(history, state.near_successes)) is RunOutcome.ACCEPTED:
+                return verdict
+        ((operation, reply), _), *_ = Counter(state.near_successes.values()).most_common(1)
+        seen = (
+            f"The history is accepted only if the replies to {counted(len(state.near_successes), 'update')} were no "
+            f"successes. `{operation}` got `{reply}`, and its success was `{state.learned[operation]}`."
+        )
+        remedy = "If both are successes, let the command print the same for both, which will show the violation."
+        doubt = run_doubt(DoubtName.NEAR_SUCCESS, f"`{operation}`", seen, remedy, DoubtScope.ANY_RUN)
+        return with_doubts(verdict, doubt)
 
     def _with_doubts(self, verdict: RunVerdict, state: DriverState) -> RunVerdict:
         doubts = []

@@ -90,6 +90,7 @@ class DriverState:
         failed_updates: the latest indeterminate update of each node.
         unknown_successes: for each operation, the latest reply that was not learned, but seems to be a success.
         malformed: the first read whose command has printed a damaged value, if any.
+        near_successes: see `Tally.near_successes`.
     """
 
     phase: Phase
@@ -102,6 +103,7 @@ class DriverState:
     unknown_successes: Mapping[str, Quote] = field(default_factory=dict)
     malformed: str = ""
     final: FinalSummary = field(default_factory=FinalSummary)
+    near_successes: Mapping[int, tuple[str, str]] = field(default_factory=dict)
 
 
 def save(path: Path, message: DriverJob | DriverState | frozenset[str]) -> None:

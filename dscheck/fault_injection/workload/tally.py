@@ -36,6 +36,7 @@ class Tally:
         self._last_answers: dict[str, float] = {}
         # A *streak* is a node's answers since its last error. Each has the times of its first answer and last request.
         self._streaks: dict[str, tuple[float, float]] = {}
+        self._near_successes: dict[int, tuple[str, str]] = {}
         self.other_replies = OtherReplies()
         self.malformed = ""
         self.have_all_answered = False
@@ -64,6 +65,16 @@ class Tally:
                 self.malformed = f"node {node}, {operation} {key}: {error}"
             if text in self._error_counts or len(self._error_counts) < _MAX_OTHER_REPLIES:
                 self._error_counts[text] += 1
+
+    def add_near_success(self, value: int, operation: str, reply: str) -> None:
+        """Note the update that writes a value, whose reply differs from a success only in numbers or ids."""
+        with self._lock:
+            self._near_successes[value] = operation, reply
+
+    def near_successes(self) -> dict[int, tuple[str, str]]:
+        """Return the operation and the reply of each of those updates, by its value."""
+        with self._lock:
+            return self._near_successes.copy()
 
     def counts(self) -> tuple[Counter[str], Counter[str], Counter[str]]:
         """Return the answered and the attempted operations by node, and how often each unknown reply came."""
