@@ -23,6 +23,9 @@ class DoubtName(Enum):
         """The option that settles this doubt in favour of the acceptance."""
         return self.option or f"--assume {self.text}"
 
+    # Any log
+    UNUSED_STATEMENT = "unused-statement", "this run need not use everything that is stated"
+
     # Clocks and messages
     STANDING_CLOCK = "standing-clock", "the clock counts only some events, as a version vector does", "--ticks some"
     PRINTED_LATE = "printed-late", "threads print their lines some time after they tick the clock"
@@ -54,6 +57,7 @@ class DoubtName(Enum):
 
     # Replicas, fencing and histories
     TEXT_AFTER_ENTRY = "text-after-entry", "the text that the templates leave out is no part of an entry"
+    ENTRY_TERM = "entry-term", "the term beside an entry is only the current one of its node"
     UNCOMPARED_KEY = "uncompared-key", "the keys that are not compared are no part of an entry"
     OTHER_WORDING = "other-wording", "the lines that only resemble a template report something else"
     LATE_START = "late-start", "a replica that lacks the first entries has loaded a snapshot"

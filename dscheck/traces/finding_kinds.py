@@ -32,6 +32,7 @@ class FindingKind(StrEnum):
     OTHER_READING = "other reading"
     UNDECIDED = "undecided"
     UNKNOWN_NODE = "unknown node"
+    UNUSED_STATEMENT = "unused statement"
     WHOLE_SECONDS = "whole seconds"
 
     # Clocks and causality

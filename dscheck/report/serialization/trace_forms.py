@@ -76,7 +76,7 @@ FORMS: Mapping[type, Form] = {
     Judged: Form(inlined="finding"),
     TraceFinding: Form(
         absent="diagram evidence timelines unconditional cause place remedy assumptions warnings statement why doubts",
-        hidden="excerpt _working",
+        hidden="excerpt _working _ledger",
         keys={"check": "name"},
     ),
     Omission: Form(absent="cause place name"),

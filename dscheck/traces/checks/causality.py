@@ -25,15 +25,16 @@ from dscheck.traces.causality.history_order import is_numbered_consecutively
 from dscheck.traces.causality.unknown_senders import for_possible_sends
 from dscheck.traces.causality.verified import UNPAIRED_RECEIVES, Verified, joined
 from dscheck.traces.causality.versions.records import with_versions
-from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
+from dscheck.traces.checks.definition import EVERY_EVENT, OF_MESSAGES, TraceCheck, WrongQuestion
 from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.clock_kinds import CLOCK_KINDS, with_clocks
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import is_exact
 from dscheck.traces.events.packed_events import kinds_of, nodes_in
-from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, accepted, rejected, unknown
+from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, accepted, rejected, unknown, with_uses
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import TICKS, VerifyOptions
+from dscheck.traces.statements import Use
 
 CHECK = "causality"
 _SUBJECTS = (*(kind.plural for kind in CLOCK_KINDS), "versions", "messages")
@@ -95,6 +96,8 @@ def _acceptance(trace: Trace, result: Verified, counts: dict[str, int]) -> Trace
     tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
     evidence = Evidence(len(trace.events), subjects)
     finding = accepted(CHECK, tested, *result.assumptions, counts=counts, data=result.data, evidence=evidence)
+    if any(kind.plural in counts for kind in CLOCK_KINDS):
+        finding = with_uses(finding, Use("--ticks every"))
     return with_doubts(finding, *result.doubts)
 
 
@@ -122,4 +125,5 @@ DEFINITION = TraceCheck(
     required_by=("ticks",),
     validate=_validate,
     subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
+    reads=OF_MESSAGES | {"recv": "msg peer stamp", EVERY_EVENT: "lc hlc vv dot vv_context siblings f key value"},
 )

@@ -104,4 +104,5 @@ DEFINITION = TraceCheck(
     replaces=(clock_bounds.CHECK,),
     joins=_joins,
     subjects=frozenset({Subject.STATED}),
+    reads={"offset": "offset"},
 )

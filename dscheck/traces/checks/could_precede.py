@@ -22,11 +22,22 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import for_possible_sends
-from dscheck.traces.checks.definition import TraceCheck
+from dscheck.traces.checks.clock_bounds import used_bounds
+from dscheck.traces.checks.definition import OF_MESSAGES, TraceCheck
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, Witness, accepted, rejected, unknown
+from dscheck.traces.finding import (
+    Evidence,
+    Fault,
+    TraceFinding,
+    TraceOutcome,
+    Witness,
+    accepted,
+    rejected,
+    unknown,
+    with_uses,
+)
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
@@ -164,7 +175,7 @@ def _descriptions(event: Event) -> tuple[str | None, ...]:
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     if options.could_precede is None:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "no two events were named")
-    return check(trace, *options.could_precede)
+    return with_uses(check(trace, *options.could_precede), *used_bounds(trace))
 
 
 DEFINITION = TraceCheck(
@@ -173,4 +184,5 @@ DEFINITION = TraceCheck(
     options=("could_precede", "skew", "drift_ppm", "delay_min", "delay_max"),
     by_name=True,
     subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
+    reads=OF_MESSAGES,
 )

@@ -1,6 +1,7 @@
 """What a trace check declares about itself. Each check has one `DEFINITION`, which the registry lists."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import field
 from enum import Enum, auto
 
 from dscheck.base.diagnostics import UserError
@@ -12,6 +13,10 @@ from dscheck.traces.finding import TraceFinding
 from dscheck.traces.options import VerifyOptions
 
 RunCheck = Callable[[Trace, VerifyOptions], TraceFinding]
+EVERY_EVENT = "*"
+# Parts of `TraceCheck.reads` that several checks share.
+OF_MESSAGES = {"send": "msg peer", "recv": "msg peer", "vc": "vc"}
+OF_OPERATIONS = {EVERY_EVENT: "f key value"}
 
 
 class WrongQuestion(UserError):
@@ -50,6 +55,8 @@ class TraceCheck:
         of_history: it must examine every invocation and completion before it may accept.
         in_real_time: it takes file order as real-time order, whatever the header says.
         subjects: the parts of the events that it may read. By default, these are those of a history.
+        reads: the fields that it compares, by the events in which it does: those of a topic such as `send`, those
+            with some field, or `EVERY_EVENT`. A stated field that no check lists here prevents an acceptance.
         finality: whether its violations stay, however the log goes on.
         repairable: the kinds of violation that a later line can repair in spite of that.
     """
@@ -66,6 +73,7 @@ class TraceCheck:
     of_history: bool = False
     in_real_time: bool = False
     subjects: frozenset[Subject] = frozenset({Subject.OPERATIONS, Subject.TIMES})
+    reads: Mapping[str, str] = field(default_factory=OF_OPERATIONS.copy, compare=False)
     finality: Finality = Finality.NONE
     repairable: tuple[str, ...] = ()
 

@@ -52,7 +52,7 @@ from dscheck.traces.causality.unknown_senders import (
     has_relative_bounds,
     unless_a_copy_is_unrecorded,
 )
-from dscheck.traces.checks.definition import Finality, TraceCheck, WrongQuestion
+from dscheck.traces.checks.definition import OF_MESSAGES, Finality, TraceCheck, WrongQuestion
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
 from dscheck.traces.checks.windows.messages import unsent_deliveries
 from dscheck.traces.doubts import with_doubts
@@ -620,6 +620,7 @@ DEFINITION = TraceCheck(
     required_by=("delivery",),
     validate=_validate,
     subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
+    reads=OF_MESSAGES,
     finality=Finality.FINAL,
     repairable=(FindingKind.SENT_BUT_NOT_RECEIVED,),
 )

@@ -13,7 +13,7 @@ With `crashes`, a leadership ends at:
 Silence counts as a crash only if both the leader and its successor record their role more than once.
 """
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
 from itertools import combinations, product
 from typing import NamedTuple
@@ -22,6 +22,7 @@ from dscheck.base.record import mutable, record
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.events.event import (
     ENTRY_POSITIONS,
+    FOLLOWED,
     GROUP_NAMES,
     GROUP_SYNONYMS,
     PEER_SYNONYMS,
@@ -31,6 +32,7 @@ from dscheck.traces.events.event import (
     Trace,
     names_group,
 )
+from dscheck.traces.events.node_names import possible_nodes
 from dscheck.traces.events.packed_events import marks_of, packed
 from dscheck.traces.events.role_names import ARROW, is_idle_role, is_leader, is_member_role
 from dscheck.traces.events.tagged_values import encode
@@ -42,6 +44,7 @@ _MAX_VARYING_WORDS = 2  # One statement may print a different name or reason in 
 # These keys usually name a peer. If lines with a role have them too, they come from the logger, as in `source=stdout`.
 _OF_LOGGER = ("src", "source", "target")
 _NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
+_NO_LEADER = _NOBODY | {"", "-", "0", "-1", "true"}  # The Raft library of etcd has 0 for no leader.
 
 
 def meaning_of(role: str, words: Mapping[str, str]) -> str:
@@ -158,6 +161,8 @@ def statuses_in(trace: Trace) -> list[Status]:
         Status(at, node, role, term, None, "", None if leader is None else _reported(leader, nobody), False)
         for at, node, role, term, leader in zip(positions.tolist(), nodes, roles, terms, leaders, strict=True)
     ]
+    if events.with_other_fields([FOLLOWED]).any():
+        statuses = _with_followed_leaders(statuses, events.field_values(FOLLOWED)[positions], columns_of(trace).nodes)
     # Only an event with a further field, such as `shard=2`, has to be built.
     has_details = events.marks("other") & ~events.marks("role")
     has_details |= events.with_other_fields((*GROUP_SYNONYMS, *_OF_LOGGER))
@@ -170,6 +175,27 @@ def statuses_in(trace: Trace) -> list[Status]:
         group, synonym = group_of(one)
         statuses[rank] = statuses[rank]._replace(group=group, synonym=synonym, is_heard=_is_heard(one, peer_keys))
     return statuses
+
+
+def _with_followed_leaders(statuses: list[Status], logged: Iterable[object], nodes: Collection[str]) -> list[Status]:
+    """Take the key `leader` of each follower for its report, as far as the values are named like the nodes.
+
+    A leader without a log counts only if another value is a node, since ids such as `2` may stand beside process ids.
+    """
+    followed = {
+        rank: _as_name(value)
+        for rank, (status, value) in enumerate(zip(statuses, logged, strict=True))
+        if value is not None and status.reported is None and (status.role or "").lower() == "follower"
+    }
+    names = set(followed.values()) - _NO_LEADER.difference(nodes)
+    options = {name: [name] if name in nodes else possible_nodes(name, nodes) for name in names}
+    leaders = {name: own[0] for name, own in options.items() if len(own) == 1 and len(nodes) > 1}
+    if leaders:
+        leaders |= {name: name for name, own in options.items() if not own}
+    return [
+        status._replace(reported=leaders[followed[rank]]) if followed.get(rank) in leaders else status
+        for rank, status in enumerate(statuses)
+    ]
 
 
 def _is_heard(event: Event, peer_keys: Sequence[str]) -> bool:

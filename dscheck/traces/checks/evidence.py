@@ -68,6 +68,7 @@ from dscheck.traces.events.packed_events import (
     times_of,
 )
 from dscheck.traces.events.recorded_values import parts_of
+from dscheck.traces.events.stated_meanings import ENTRY_TERM
 from dscheck.traces.finding import (
     Evidence,
     Omission,
@@ -157,7 +158,9 @@ def _lone_fields(trace: Trace) -> list[_LoneField]:
     require(of_locks, "lock", has("lock"), "`hold`", has("holds"), for_all=False)
     require(of_locks, "hold", has("holds"), "`lock`", has("lock"))
     if not has("role").any():  # Otherwise a node may record its terms and its roles separately.
-        require((single_leader.CHECK,), "term", has("term"), "`role`", has("role"))
+        require(
+            (single_leader.CHECK,), "term", has("term") & ~events.with_other_fields([ENTRY_TERM]), "`role`", has("role")
+        )
     require(
         (single_leader.CHECK,), REPORTED_LEADER, _naming_a_leader(events), "`role` or `term`", has("role") | has("term")
     )

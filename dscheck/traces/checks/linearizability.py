@@ -37,7 +37,7 @@ from dscheck.traces.doubts import with_doubts
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.history import TRANSACTION, operation_names
-from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
+from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown, with_uses
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.drains import keeps_drains_in_order
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
@@ -49,6 +49,7 @@ from dscheck.traces.histories.models.containers import QUEUE, READ
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import STRICT, VerifyOptions, names_a_spec
+from dscheck.traces.statements import Use
 
 CHECK = "linearizability"
 
@@ -112,7 +113,7 @@ def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
     if finding.outcome is TraceOutcome.REJECTED and is_lock and header_value(trace.header, "lease") is not None:
         doubt = Doubt(Cause.INCOMPLETE, "A lease may have expired.", "Record `lock` and `hold` to check leases.")
         return unconfirmed(finding, FindingKind.LEASE, doubt)
-    return finding
+    return with_uses(finding, Use("--lease")) if is_lock else finding
 
 
 def check(

@@ -29,7 +29,7 @@ from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import message_assumptions
 from dscheck.traces.checks import semaphores
 from dscheck.traces.checks.claims import field_value
-from dscheck.traces.checks.definition import Finality, TraceCheck, words_of
+from dscheck.traces.checks.definition import OF_MESSAGES, Finality, TraceCheck, words_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
 from dscheck.traces.checks.windows.gaps import may_lack_lines
 from dscheck.traces.checks.windows.holds import before_releases, with_cut_holds
@@ -60,7 +60,7 @@ from dscheck.traces.exclusion.sections import (
     section_assumptions,
 )
 from dscheck.traces.exclusion.shared_holds import exclusive_holds, selections_of_holds, shared_marks
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, accepted
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, accepted, with_uses
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
@@ -73,6 +73,7 @@ from dscheck.traces.real_time.lease_overlap import (
     released_sections,
 )
 from dscheck.traces.real_time.proofs import steps_of
+from dscheck.traces.statements import Use
 from dscheck.traces.wording.event_descriptions import listed_values, placed, witness
 from dscheck.traces.wording.time_formatting import format_duration
 
@@ -433,8 +434,9 @@ def _misuse(trace: Trace, use: LockUse) -> Exclusion | None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    lambda trace, options: check(trace, words_of(trace, options)),
+    lambda trace, options: with_uses(check(trace, words_of(trace, options)), Use("--lease")),
     options=("lease",),
     subjects=frozenset({Subject.LOCKS, Subject.MESSAGES, Subject.TIMES}),
+    reads=OF_MESSAGES | {"hold": "hold lock mode permits"},
     finality=Finality.FINAL,
 )

@@ -16,7 +16,7 @@ from dscheck.traces.causality.time_intervals import Intervals, recorded_interval
 from dscheck.traces.causality.unknown_senders import message_assumptions
 from dscheck.traces.checks import compound_terms
 from dscheck.traces.checks.claims import claims_of, group_in, may_conflict
-from dscheck.traces.checks.definition import Finality, TraceCheck, words_of
+from dscheck.traces.checks.definition import OF_MESSAGES, Finality, TraceCheck, words_of
 from dscheck.traces.checks.elections import (
     SERVICE,
     Election,
@@ -36,14 +36,15 @@ from dscheck.traces.checks.elections import (
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import GROUP_NAMES, NOTHING, RESIGNED, Fact, Trace
+from dscheck.traces.events.event import GROUP_NAMES, NOTHING, REPORTED_LEADER, RESIGNED, Fact, Trace
 from dscheck.traces.events.header_fields import header_value, is_exact
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.exclusion.checker import Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.holder_order import with_order_of_lines, with_reliable_causes
 from dscheck.traces.exclusion.sections import Section
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, with_uses
 from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.statements import Use
 from dscheck.traces.wording.event_descriptions import listed_values, placed, shortened, witness
 from dscheck.traces.wording.time_formatting import format_duration
 
@@ -96,7 +97,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     }
     data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
     assumed = checker.assumed([*roles, *unrelated]) if result.outcome is TraceOutcome.ACCEPTED else {}
-    return result.finding(
+    finding = result.finding(
         CHECK,
         checker.tested(counts["terms"]),
         *chain.from_iterable(assumed.values()),
@@ -104,6 +105,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps, **dict.fromkeys(assumed, True)},
         evidence=Evidence(roles.total(), tuple(sorted(roles)), omissions),
     )
+    return with_uses(finding, Use(REPORTED_LEADER)) if any(status.reported for status in statuses) else finding
 
 
 def _of_compound_terms(trace: Trace, words: Mapping[str, str]) -> TraceFinding:
@@ -608,8 +610,9 @@ class _Checker:
 
 DEFINITION = TraceCheck(
     CHECK,
-    lambda trace, options: check(trace, words_of(trace, options)),
+    lambda trace, options: with_uses(check(trace, words_of(trace, options)), Use("--lease")),
     options=("words",),
     subjects=frozenset({Subject.ROLES, Subject.MESSAGES, Subject.TIMES}),
+    reads=OF_MESSAGES | {"role": "role term group", "term": "term group"},
     finality=Finality.FINAL,
 )

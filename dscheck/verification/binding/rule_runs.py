@@ -32,8 +32,10 @@ from dscheck.traces.rules.checker import RuleChecker
 from dscheck.traces.rules.doubting.event_inventory import EventInventory
 from dscheck.traces.rules.evaluating.levels import with_traceback_doubt
 from dscheck.traces.rules.log_facts import LogFacts
+from dscheck.traces.statements import Statement
 from dscheck.traces.verdict import TemplateUse, TraceReport, TraceResult
 from dscheck.verification.binding.declared.fields import read_rule_file
+from dscheck.verification.binding.statements import statements_of_templates
 from dscheck.verification.inputs.notes import with_sorted_notes
 from dscheck.verification.inputs.validation import allows_recognition
 
@@ -322,6 +324,13 @@ class RuleRun:
     def read(self, file: str, reading: ReadOptions) -> tuple[Trace, ...]:
         """Return the executions in a file, with the events that the rule file defines."""
         return (self.translator or self.reader).read([file], self.given.format, reading)
+
+    def statements(self, counts: Mapping[str, int]) -> Iterator[Statement]:
+        """Yield the declared fields of the wordings that have lines in a run, given its count of each event."""
+        matched = [one for one in self.rules.templates if counts[one.event] and one not in self.reader.unmatched]
+        # Without a rule file or a spec, the words are listed with the other options.
+        is_listed = self.given.rules is None and self.given.spec is None
+        return statements_of_templates([] if is_listed else matched, self.rules.path, self.given)
 
     def checker(self, trace: Trace, file: str) -> RuleChecker:
         """Return the checker for a trace that `reader` has read."""

@@ -33,6 +33,7 @@ from dscheck.traces.checks import (
 )
 from dscheck.traces.checks.absent_lines import unless_end_is_unreadable
 from dscheck.traces.checks.entry_rests import with_rests_compared
+from dscheck.traces.checks.entry_terms import with_terms_compared
 from dscheck.traces.checks.evidence import INPUT, require_evidence, unless_confused
 from dscheck.traces.checks.windows.gaps import unless_section_has_gap
 from dscheck.traces.events.event import Trace
@@ -152,6 +153,8 @@ OF_A_FINDING: Sequence[Review[Case]] = (
         ACCEPTED,
         lambda found, case: with_rests_compared(found, case.trace, case.repeat),
     ),
+    # Equal entries may come from different terms.
+    Review("terms of entries", WITH_ENTRIES, ACCEPTED, lambda found, case: with_terms_compared(found, case.trace)),
     # A regular expression may skip a term or a clock, which no key then shows.
     Review("skipped by a pattern", (single_leader.CHECK, causality.CHECK), VERDICTS, _PATTERNS),
     # Beside an `entry` without an action, a recovery may have the index of its snapshot under another key.

@@ -14,7 +14,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.stated_meanings import STATED_CHECKS
 from dscheck.traces.exclusion.holder_order import BY_LINES
-from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming
+from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming, with_uses
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic
 from dscheck.traces.lifetimes.contested_claims import contested_claims
@@ -22,6 +22,7 @@ from dscheck.traces.logs.meaning.detection.log_fields import TEXT_KEYS
 from dscheck.traces.logs.meaning.mapping.expressions import paths_in
 from dscheck.traces.logs.meaning.mapping.mapping_notes import is_about_a_rule
 from dscheck.traces.logs.meaning.mapping.mapping_parser import mapping_of, with_rules
+from dscheck.traces.logs.plain.consumed import consumed_fields
 from dscheck.traces.logs.plain.recognition import Recognition
 from dscheck.traces.logs.plain.times import never_falls
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS, Topic
@@ -275,6 +276,8 @@ def _as_recognized(result: TraceResult, recognition: Recognition) -> TraceResult
         return tuple(note for note in notes if not is_about_a_rule(note))
 
     result = replace(result, notes=kept(result.notes), assumed=kept(result.assumed), advice="")
+    findings = (with_uses(one, *consumed_fields(recognition, one.check)) for one in result.findings)
+    result = replace(result, findings=tuple(findings))
     keys = varying_keys(recognition, {witness.place for finding in result.findings for witness in finding.core})
     reading = "; ".join((recognition.reading, *naming(UNREAD_KEYS, keys)))
     return _without_idle_checks(replace(result, reading=reading, is_recognized=True), recognition)

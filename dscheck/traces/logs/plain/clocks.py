@@ -47,7 +47,7 @@ def recognize_clocks(
     entries = {} if vectors or "vc" in survey.stated.fields else _entries_in_columns(survey, nodes)
     hybrids = [column for column in survey.candidates("hlc") if _holds_pairs(column) or "hlc" in survey.stated.fields]
     has_messages = messages is not None and bool(messages.rows(Meaning.SEND) and messages.rows(Meaning.RECV))
-    if has_holders and not (has_messages or "hlc" in survey.stated.fields):
+    if has_holders and not (has_messages or survey.stated.has("hlc")):
         hybrids = []  # Beside a lock or a leader, that is more likely the timestamp of a transaction.
     is_strong = bool(vectors or scalars or entries or hybrids)
     is_asked = not set(_OF_MESSAGES).isdisjoint(survey.stated.checks)

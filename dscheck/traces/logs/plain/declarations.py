@@ -6,7 +6,7 @@ leaves those fields, and the doubts about lines that resemble them, to the ordin
 
 from collections.abc import Iterator
 
-from dscheck.traces.events.event import CRASH
+from dscheck.traces.events.event import CRASH, FOLLOWED
 from dscheck.traces.events.packed_events import LOGGED_KEYS
 from dscheck.traces.events.stated_meanings import OTHER_CAPTURES
 from dscheck.traces.logs.meaning.vocabulary import STATED_NAMES, Meaning, plain_name, rank_of_key, unit_of_key
@@ -39,6 +39,8 @@ def declarations_of(recognition: Recognition) -> list[Declaration]:
         found += _of_events(recognition)
     elif key := recognition.unknown_node_key:
         stated["node"] = key
+    if not has_names and (leader := recognition.survey.stated.fields.get("leader")):
+        stated[f"other.{FOLLOWED}"] = '""' if leader == "null" else leader  # Only a value replaces the logged one.
     if DETECTS in found:
         declared = {one.target.removeprefix("send.") for one in found}
         found += (Declaration(field, source) for field, source in stated.items() if field not in declared)

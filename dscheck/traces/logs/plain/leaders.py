@@ -1,9 +1,9 @@
 """Recognizes who leads, from event names such as `became_leader`, or from a key that holds a role."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 
 from dscheck.base.lazy_pattern import lazy_pattern
-from dscheck.traces.events.event import REPORTED_LEADER
+from dscheck.traces.events.event import FOLLOWED, REPORTED_LEADER
 from dscheck.traces.events.packed_events import COMPOUND_TERM
 from dscheck.traces.logs.meaning.detection.log_fields import NESTED_FIELDS, resembles_time
 from dscheck.traces.logs.meaning.vocabulary import (
@@ -17,6 +17,7 @@ from dscheck.traces.logs.meaning.vocabulary import (
     word_set,
     words_in,
 )
+from dscheck.traces.logs.plain.locks import failed_attempts
 from dscheck.traces.logs.plain.survey import Column, Events, Survey
 from dscheck.traces.logs.plain.topic import (
     DROP_OTHERS,
@@ -75,6 +76,9 @@ def recognize_leaders(survey: Survey, container: str) -> Topic | None:
     else:
         rules += (rule for column in reversed(terms) for rule in _rules_for_term(column))
     rules += copied("group", groups)
+    rules += _of_followers(survey, roles, events)
+    if survey.stated.has("success"):  # A lost election is no leadership.
+        rules += failed_attempts(survey, rows)
     phrases += [*origin("leader", leaders), *origin("term", terms), *origin("group", groups)]
     sources = {"role": [column for column, _ in roles], "leader": leaders, "term": terms, "group": groups}
     has_native_roles = bool(roles) and _is_native(roles[0][0], container) and not compounds
@@ -90,6 +94,25 @@ def recognize_leaders(survey: Survey, container: str) -> Topic | None:
         is_native=has_native_roles and roles[0][0].covers(named_rows) and not leaders,
         is_weak=not (leading or is_strong or LEADERS in survey.stated.checks),
     )
+
+
+def _of_followers(
+    survey: Survey, roles: list[tuple[Column, dict[str, str]]], events: Events | None
+) -> Iterator[Declaration]:
+    """Yield the rules for the leader that a follower names. Unless stated, only `leader` beside that role counts."""
+    is_stated = survey.stated.has("leader")
+    leader = next((one for one in survey.candidates("leader") if is_stated or one.key == FOLLOWED), None)
+    if leader is None:
+        return
+    names = [
+        (column, [one for one, role in values.items() if role == "follower" and (is_stated or one.lower() == role)])
+        for column, values in roles
+    ]
+    if events is not None and is_stated:
+        names.append((events.column, events.spellings(Meaning.FOLLOWER)))
+    for column, values in names:
+        if values:
+            yield from _by_leader(f"other.{FOLLOWED}", column, values, leader, r"\1")
 
 
 def _holds_terms(column: Column, leaders: Collection[int]) -> bool:

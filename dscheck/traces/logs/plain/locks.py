@@ -190,6 +190,12 @@ def _outcome_columns(survey: Survey, events: Events, rows: list[int]) -> list[Co
     return [column for column in marked if _failures(column, rows)]
 
 
+def failed_attempts(survey: Survey, rows: list[int]) -> list[Declaration]:
+    """Return the rules that skip a record whose stated `success` is a failure, as it is in some of these."""
+    columns = survey.candidates("success")[:1]
+    return [rule for one in columns for rule in translated("keep", one, dict.fromkeys(_failures(one, rows), False))]
+
+
 def _with_ignored_as_failed(survey: Survey, column: Column) -> Column:
     """Mark the statuses to which the user has given the meaning `ignore`."""
     ignored = {value for value in column.names_at(column.values) if survey.is_ignored(value)}

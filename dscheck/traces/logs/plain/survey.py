@@ -49,6 +49,7 @@ class Stated:
         checks: the checks that were asked for, for whose topics weak names count too.
         is_one_run: all files belong to one run.
         may_holds_overlap: the names of a lock's events are not looked up.
+        captures: those of the templates that have made the records.
     """
 
     fields: Mapping[str, str]
@@ -56,6 +57,11 @@ class Stated:
     checks: Collection[str]
     is_one_run: bool = False
     may_holds_overlap: bool = False
+    captures: Collection[str] = ()
+
+    def has(self, field: str) -> bool:
+        """Return whether a field is named by `--field`, or captured."""
+        return field in self.fields or field in self.captures
 
 
 class Column(NamedTuple):

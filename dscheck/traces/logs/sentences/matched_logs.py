@@ -78,6 +78,7 @@ class MatchedLog:
         file.original = self.file
         file.form = self.form
         file.arguments = tuple(arguments)
+        file.captures = frozenset(name for word in self.words for name in word.names)
         file.is_interleaved = is_interleaved
         file.doubts = self.reader.doubts.found
         file.records = RecordTable(self.lines, self._copied.unusual)

@@ -157,8 +157,8 @@ def name_leaders(logs: Sequence[MatchedLog], renamed: Mapping[str, str]) -> None
     if not any(log.captures("leader") for log in logs):
         return
     reports = [line.record for log in logs for line in log.lines if line.record.get(EVENT) == REPORT and line.word]
-    for record in reports:
-        record["leader"] = renamed.get(record["leader"], record["leader"])
+    for line in (line for log in logs for line in log.lines if line.word and line.word.captures("leader")):
+        line.record["leader"] = renamed.get(line.record["leader"], line.record["leader"])
     records = (line.record for log in logs for line in log.lines if line.word and line.word.meaning is Meaning.LEADER)
     announced = {one.get("node") for one in records if one.get("leader", one.get("node")) == one.get("node")}
     for record in reports:

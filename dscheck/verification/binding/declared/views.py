@@ -14,11 +14,11 @@ from dscheck.language.rules.templates import Template
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.whole_seconds import with_coarse_lines
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.events.event import ENTRY, NOTHING, REPORTED_LEADER, Event, Fact, Place, Trace
+from dscheck.traces.events.event import ENTRY, INDEX, NOTHING, REPORTED_LEADER, Event, Fact, Place, Trace
 from dscheck.traces.events.header_fields import REPLICATED_LOG, header_with_field
 from dscheck.traces.events.node_names import nodes_by_number
 from dscheck.traces.events.packed_events import nodes_in, packed
-from dscheck.traces.events.stated_meanings import AFTER_ENTRY, BY_ACTION, RESOURCE, TEMPLATE
+from dscheck.traces.events.stated_meanings import AFTER_ENTRY, BY_ACTION, ENTRY_TERM, RESOURCE, TEMPLATE
 from dscheck.traces.events.stated_values import is_hash, with_following_unit
 from dscheck.traces.lifetimes.crashes import repeated_crashes
 from dscheck.traces.lifetimes.origins import ORIGIN, origins_of
@@ -205,6 +205,9 @@ class DeclaredRun:
                 word = origin.match.template.word
                 if origin.declared and word.startswith(LEADING_PHRASE):
                     context[at] |= {ENTRY: without_preamble(origin.declared_by_key[ENTRY]), TEMPLATE: word}
+        for at in np.flatnonzero(self._events.marks("term") & self._events.with_other_fields([ENTRY, INDEX])).tolist():
+            if not self._origins[at].match.template.optional_holes:  # Otherwise it may be a key of every line.
+                context[at][ENTRY_TERM] = self._origins[at].declared_by_key["term"]
         of_resources = [action for action, row in BY_ACTION.items() if row.is_of_resource]
         for at in np.flatnonzero(self._events.map_rows(lambda row: row.action in of_resources, bool)).tolist():
             origin = self._origins[at]

@@ -165,7 +165,8 @@ class Binding:
         is_one_run = bool(reading.merge or reading.run.presumes_one_run)
         checks = self.options.checks or ((BOUNDS,) if self._bounds_stated_messages() else ())
         words = stated_words(self.options)
-        stated = Stated(fields, words, checks, is_one_run, self._may_holds_overlap())
+        captures = {name for file in self.files if isinstance(file, MatchedFile) for name in file.captures}
+        stated = Stated(fields, words, checks, is_one_run, self._may_holds_overlap(), captures)
         return recognize(records, "json" if "json" in containers else min(containers), stated)
 
     def _bounds_stated_messages(self) -> bool:

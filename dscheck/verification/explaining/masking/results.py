@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 _NOT_FROM_LOGS = frozenset(
     (
         *("file", "files", "log", "trace", "check", "kind", "statement", "texts", "variables", "initial"),
-        *("verify", "repeat", "script", "trigger", "verification", "_working"),
+        *("verify", "repeat", "script", "trigger", "verification", "_working", "_ledger"),
     )
 )
 _QUOTATIONS = frozenset({"quote", "source", "excerpt", "output", "exception", "lines"})

@@ -1,6 +1,6 @@
 """Reports what the rules of a mapping file did not match or could not read.
 
-A misspelled path would otherwise disable a check silently.
+A path that no record has is also an unused statement, which `unfound_lines` passes on.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -26,20 +26,40 @@ _COMMENT = lazy_pattern(r'(?:"[^"]*"|[^"]*?)\s#\s')
 class _RuleNote(str):
     """A warning about some lines of a mapping file, which each file of a run may give in its own words."""
 
-    __slots__ = ("is_unused", "numbers")
+    __slots__ = ("is_unused", "meant", "numbers")
     numbers: tuple[int, ...]
     is_unused: bool
+    meant: str  # the key that a path may have been meant for
 
 
-def _note(text: str, numbers: Iterable[int], *, is_unused: bool = False) -> _RuleNote:
+def _note(text: str, numbers: Iterable[int], *, is_unused: bool = False, meant: str = "") -> _RuleNote:
     note = _RuleNote(text)
-    note.numbers, note.is_unused = tuple(numbers), is_unused
+    note.numbers, note.is_unused, note.meant = tuple(numbers), is_unused, meant
     return note
 
 
 def is_about_a_rule(note: str) -> bool:
     """Return whether a note concerns a line of the mapping file."""
     return isinstance(note, _RuleNote)
+
+
+def unfound_lines(of_runs: Sequence[Sequence[str]]) -> dict[int, str]:
+    """Return the lines that match no record of any run, given the notes of each, with the key that may be meant."""
+    unused = [
+        {
+            number: note.meant
+            for note in notes
+            if isinstance(note, _RuleNote) and note.is_unused
+            for number in note.numbers
+        }
+        for notes in of_runs
+    ]
+    return {number: meant for number, meant in unused[0].items() if all(number in other for other in unused)}
+
+
+def is_repeated_in(note: str, text: str) -> bool:
+    """Return whether a note says of a line that it matches nothing, and a text is about the same line."""
+    return isinstance(note, _RuleNote) and note.is_unused and f"{note.partition(': ')[0]}: " in text
 
 
 def notes_of_run(of_files: Sequence[Sequence[str]]) -> Iterator[str]:
@@ -185,7 +205,7 @@ def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], name
             is_elsewhere = _is_of_header(first) and first.path in known
             lack = "the topmost record that `keep` skips has no" if is_elsewhere else "no record has a"
             text = f"{file}:{first.number}: {lack} value for `{shortened(first.text)[1:-1]}`{also}{hint}"
-            notes.append(_note(text, (line.number for line in (first, *translations)), is_unused=True))
+            notes.append(_note(text, (line.number for line in (first, *translations)), is_unused=True, meant=near))
             continue
         for line in (line for line in translations if not line.fits):
             text = f"{file}:{line.number}: no record matches `{shortened(line.text)[1:-1]}`."

@@ -1,0 +1,55 @@
+"""Doubts an accepted report if some statement of the user's has been used in none of its runs."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from dscheck.traces.account import Cause
+from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.doubt_names import DoubtName
+from dscheck.traces.doubts import named_doubt, with_doubts
+from dscheck.traces.finding import Omission, TraceOutcome, accepted, ledger_of
+from dscheck.traces.finding_kinds import FindingKind
+from dscheck.traces.logs.meaning.mapping.mapping_notes import is_repeated_in
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.statements import Ledger, Statement, unused_statements
+from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.verification.binding.statements import statements_of_mapping, statements_of_options, statements_of_words
+from dscheck.verification.deciding.used_statements import uses_of_omitted_checks
+
+
+def unless_statements_are_unused(report: TraceReport, options: VerifyOptions) -> TraceReport:
+    """Give each run of an accepted report one doubt that lists the unused statements, if there are any."""
+    if report.outcome is not TraceOutcome.ACCEPTED:
+        return report
+    of_command = Ledger(tuple(_statements(options, report.traces)), frozenset(uses_of_omitted_checks(options)))
+    of_findings = (ledger_of(finding) for result in report.traces for finding in result.findings)
+    unused = unused_statements([of_command, *of_findings])
+    if not unused:
+        return report
+    seen = "\n".join(dict.fromkeys(statement.problem for statement in unused))
+    remedy = " ".join(dict.fromkeys(statement.remedy for statement in unused))
+    doubt = named_doubt(DoubtName.UNUSED_STATEMENT, FindingKind.UNUSED_STATEMENT, Cause.VACUOUS, seen, remedy)
+    return replace(report, traces=tuple(_doubted(result, doubt, options) for result in report.traces))
+
+
+def _statements(options: VerifyOptions, results: Sequence[TraceResult]) -> Iterator[Statement]:
+    """Yield the statements that the options show. Listing them here keeps a route from losing one."""
+    yield from statements_of_options(options)
+    if options.reading.mapping is not None:
+        yield from statements_of_mapping(options, results)
+    words = {text: name for text, name in options.words.items() if "{" in text}
+    if words and (options.rules is not None or options.spec is not None):
+        from dscheck.verification.binding.rule_runs import rule_run_for
+
+        words = dict(rule_run_for((), replace(options, fields={})).meanings)  # The others have become declarations.
+    if words:
+        yield from statements_of_words(words, results)
+
+
+def _doubted(result: TraceResult, doubt: Omission, options: VerifyOptions) -> TraceResult:
+    """Add a finding for the doubt. If that leaves the run accepted, a finding of a check carries it instead."""
+    result = replace(result, notes=tuple(note for note in result.notes if not is_repeated_in(note, doubt.reason)))
+    if not options.is_one_of_series and doubt.name not in options.assumed:
+        return replace(result, findings=(*result.findings, with_doubts(accepted(INPUT, ""), doubt)))
+    first = result.answered[0]
+    return replace(result, findings=tuple(with_doubts(one, doubt) if one is first else one for one in result.findings))
