@@ -39,6 +39,7 @@ PLACES = {
         "runner/sentences/stated.py": {"without_match"},
     },
     "options": {
+        "runner/unused_statements.py": {"_doubted"},
         "deciding/unexamined_options.py": {
             "unless_end_is_unexamined",
             "unless_time_is_unexamined",

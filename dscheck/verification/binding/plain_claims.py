@@ -7,6 +7,7 @@ reads each line by itself, and so cannot settle these.
 from collections import defaultdict
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -28,6 +29,8 @@ def with_plain_claims(trace: Trace) -> Trace:
     if not has_mark(trace.header, STATED_ORDER):
         trace = replace(trace, header=header_with_field(trace.header, GUESSED_ORDER, True))
     has_named_locks = is_plain(trace.header, "locks")
+    if trace.format == "native":
+        trace = _with_ending_crashes(trace)
     trace = replace(trace, events=packed(trace.events).with_each_row(partial(_as_claim, names_locks=has_named_locks)))
     events = packed(trace.events)
     if has_named_locks and events.marks("holds").any():
@@ -35,6 +38,22 @@ def with_plain_claims(trace: Trace) -> Trace:
     if is_plain(trace.header, "leaders") and events.marks("term").any():
         trace = with_facts(_with_claimed_terms(trace), Fact.HEARSAY)
     return trace
+
+
+def _with_ending_crashes(trace: Trace) -> Trace:
+    """Let a bare crash under a loose header end holds and roles. A recognized mapping does that by its rules."""
+    events = packed(trace.events)
+    effects: dict[str, Any] = {}
+    if is_plain(trace.header, "locks") and events.marks("holds").any():
+        effects["holds"] = False
+    if is_plain(trace.header, "leaders") and events.marks("role").any():
+        effects["role"] = "follower"
+
+    def ending(row: SharedFields) -> SharedFields:
+        is_bare_crash = row.action == CRASH and row.holds is None and row.role is None
+        return row._replace(**effects) if is_bare_crash else row
+
+    return replace(trace, events=events.with_each_row(ending))
 
 
 def _as_claim(row: SharedFields, *, names_locks: bool) -> SharedFields:

@@ -18,7 +18,7 @@ from dscheck.traces.events.event import RESIGNED, Trace
 from dscheck.traces.logs.meaning.detection.system_logs import LINE, recognized_mappings
 from dscheck.traces.logs.meaning.mapping.named_mappings import mapping_names, named_mapping_text
 from dscheck.traces.logs.meaning.vocabulary import Meaning
-from dscheck.traces.logs.sentences.words import BadWord, Word, word_of
+from dscheck.traces.logs.sentences.words import BadWord, Word, stated_word
 from dscheck.traces.logs.syntax.files.sources import open_source
 from dscheck.traces.logs.syntax.service_logs.run_logs import is_run_log
 from dscheck.traces.options import VerifyOptions
@@ -45,7 +45,7 @@ def with_longer_mapping(system: str, options: VerifyOptions) -> VerifyOptions | 
     """Return the options with the words in the mapping of a system, or None unless all are about its elections."""
     mapping = named_mapping_text(system)
     try:
-        words = [word_of(*pair) for pair in options.words.items()]
+        words = [stated_word(*pair) for pair in options.words.items()]
     except BadWord:  # It renames something, or is reported like any other template.
         return None
     # Where the file names the node, a captured name would make a second node of it.

@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from dscheck.base.wording import closest
 from dscheck.language.rules.templates import Template
+from dscheck.traces.checks import chosen_checks
 from dscheck.traces.events.event import REPORTED_LEADER, TraceHeader
 from dscheck.traces.events.header_fields import header_value
 from dscheck.traces.events.packed_events import CHECKED_VARIABLES, COMPOUND_TERM
@@ -70,9 +71,14 @@ def statements_of_options(options: VerifyOptions) -> Iterator[Statement]:
             yield Statement(problem, _remedy(name, "omit it"), _names_of(name), _TOPICS_OF_FIELDS.get(name, ()))
 
 
-def statements_of_header(header: TraceHeader) -> Iterator[Statement]:
-    """Yield the fields of a header that demand something. Each stands for an option."""
-    return _demands(header.delay_min, header.delay_max, header_value(header, "lease"), header_value(header, "ticks"))
+def statements_of_header(header: TraceHeader, options: VerifyOptions) -> Iterator[Statement]:
+    """Yield the fields of a header that demand something, as their options do. `--checks` overrides a header."""
+    values = {"delay_min": header.delay_min, "delay_max": header.delay_max}
+    given = values | {name: header_value(header, name) for name in ("lease", "ticks")}
+    if options.checks:
+        read = {name for check in chosen_checks(options) for name in check.options}
+        given = {name: value if name in read else None for name, value in given.items()}
+    return _demands(**given)
 
 
 def _demands(delay_min: object, delay_max: object, lease: object, ticks: object) -> Iterator[Statement]:
@@ -186,5 +192,5 @@ def _remedy(field: str, withdrawal: str) -> str:
     rows = [row for row in MEANINGS.values() if any(not set(_names_of(one)).isdisjoint(names) for one in row.allowed)]
     if not rows or len(rows) == len(MEANINGS):
         return f"Log the events that it is compared with, or {withdrawal}."
-    owners = " or ".join(f"`{row.name}`" for row in rows)
-    return f"`{field}` is compared only on lines that mean {owners}. State those, or {withdrawal}."
+    owners = ", ".join(row.name for row in rows)
+    return f"`{field}` is compared only on lines with these meanings: {owners}. Correct that, or {withdrawal}."

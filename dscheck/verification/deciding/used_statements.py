@@ -25,7 +25,7 @@ def with_read_fields(findings: Iterable[TraceFinding], trace: Trace) -> Iterator
     """Give the finding of each check that has applied the fields that it has read."""
     fields = ReadFields(trace)
     for finding in findings:
-        if finding.outcome is not TraceOutcome.ACCEPTED and finding.outcome is not TraceOutcome.UNKNOWN:
+        if finding.outcome is TraceOutcome.NOT_ASKED:
             yield finding
         elif finding.check == CONFORMANCE:
             yield with_uses(finding, *map(Use, _OF_CONFORMANCE))

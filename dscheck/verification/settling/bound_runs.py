@@ -10,11 +10,12 @@ from dscheck.traces.checks import delivery
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
+from dscheck.traces.events.clock_kinds import CLOCK_FIELDS
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.stated_meanings import STATED_CHECKS
 from dscheck.traces.exclusion.holder_order import BY_LINES
-from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming, with_uses
+from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming, ledger_of, with_uses
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.guesses import VERDICTS, Alternative, Guess, GuessTopic
 from dscheck.traces.lifetimes.contested_claims import contested_claims
@@ -37,10 +38,12 @@ from dscheck.verification.binding.plain.guesses import guesses_about
 from dscheck.verification.binding.plain.suggestions import Suggestion, with_suggestion
 from dscheck.verification.binding.plain.unread_keys import varying_keys
 from dscheck.verification.deciding.run_cases import counterpart
+from dscheck.verification.deciding.used_statements import with_entries
 from dscheck.verification.inputs.validation import allows_recognition
 from dscheck.verification.settling.pass_context import Recheck, Run
 
 _IN_ORDER = Suggestion("the lines are in real-time order", is_in_order=True)
+_CLOCKS = (*CLOCK_FIELDS, "clock")
 _BY_NODE = Suggestion("only the lines of each node are in order")
 _CONCATENATED = Doubt(
     Cause.ORDER,
@@ -265,7 +268,8 @@ def _without_tie_in_time(finding: TraceFinding, recognition: Recognition) -> Tra
     """Accept a simulated time, which never falls in the file, although it has stood still at a receive."""
     topic = recognition.topic(finding.check)
     if topic and finding.kind == FindingKind.DUPLICATE and any(map(never_falls, topic.sources.get("guessed lc", ()))):
-        return accepted(CLOCKS, "each receive is later than its send", counts=finding.counts)
+        acceptance = accepted(CLOCKS, "each receive is later than its send", counts=finding.counts)
+        return with_uses(acceptance, *ledger_of(finding).uses)
     return finding
 
 
@@ -293,6 +297,8 @@ def _without_idle_checks(result: TraceResult, recognition: Recognition) -> Trace
             findings = tuple(skipped if one is finding else one for one in result.findings)
             note = f"{finding.check.capitalize()} is not checked. {finding.reason}"
             result = replace(result, findings=findings, notes=(*result.notes, note))
+            if finding.kind == FindingKind.NO_MESSAGE_COMPARED:  # A clock that goes back would have been rejected.
+                result = with_entries(result, uses=(use for use in ledger_of(finding).uses if use.name in _CLOCKS))
     return result
 
 

@@ -164,6 +164,11 @@ VERDICTS = {
         "unknown: part of an entry",
         "accepted",
     ),
+    "terms of entries": (
+        Input("@1 a chose x in 1 ; @2 b chose x in 2", options={"words": {"{node} chose {entry} in {term}": "decide"}}),
+        "unknown: part of an entry",
+        "accepted",
+    ),
     "skipped by a pattern": (
         Input(
             "1|a|leader|won term=1 ; 2|a|follower|lost ; 3|b|leader|won term=1",

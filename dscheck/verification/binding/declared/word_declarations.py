@@ -31,7 +31,7 @@ from dscheck.traces.events.stated_meanings import (
 from dscheck.traces.events.stated_values import with_following_unit
 from dscheck.traces.logs.meaning.vocabulary import KEYS, plain_name, rank_of_key, unit_of_key
 from dscheck.traces.logs.sentences.lines import Sample
-from dscheck.traces.logs.sentences.words import OPTIONAL, BadWord, Word, meaning_named, word_of
+from dscheck.traces.logs.sentences.words import OPTIONAL, BadWord, Word, meaning_named, stated_word
 
 ONLY_LOCK = "lock"  # the name of a lock that nothing names
 OF_EVERY_EVENT = ("node", "ts")
@@ -64,9 +64,9 @@ def refusal(text: str, name: str, problem: str, remedy: str) -> WrongQuestion:
 
 
 def compiled_word(text: str, name: str) -> Word:
-    """Like `word_of`, but raise `WrongQuestion`."""
+    """Like `stated_word`, but raise `WrongQuestion`."""
     try:
-        return word_of(text, name)
+        return stated_word(text, name)
     except BadWord as error:
         raise WrongQuestion(str(error), error.help) from None
 
