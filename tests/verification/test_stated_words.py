@@ -343,8 +343,9 @@ CASES = {
     "a spec without steps": default(log(TURNS), f"--spec dimmer.dsc {LOCK}", UNKNOWN),
     "a misspelled action": (log("a sets 2"), f"{DIMMER} --word '{{node}} dims=dimm'", REFUSED),
     "a field beside a spec": (log("host=b who=a action=acquire"), "--spec lamp.dsc --field node=who", ACCEPTED),
-    "a node and a field beside a spec": default(
-        log("who=a action=acquire"), "--spec lamp.dsc --field node=who --field lock=job", ACCEPTED
+    "a node beside a spec": default(log("who=a action=acquire"), "--spec lamp.dsc --field node=who", ACCEPTED),
+    "a field that no record has, beside a spec": default(
+        log("who=a action=acquire"), "--spec lamp.dsc --field node=who --field lock=job", UNKNOWN
     ),
     "the node and the event beside a spec": default(records((2, 1)), OWN_KEYS, ACCEPTED),
     "a refused step under such keys": default(records((1, 2)), OWN_KEYS, REJECTED),

@@ -13,7 +13,7 @@ from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.doubts import named_doubt, with_doubts
 from dscheck.traces.events.event import ENTRY, INDEX, Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.events.stated_meanings import BY_ACTION, ENTRY_TERM, stated_key
+from dscheck.traces.events.stated_meanings import ENTRY_TERM, STATED_MEANINGS, stated_key
 from dscheck.traces.events.stated_values import canonical_entry, integer_in, text_of
 from dscheck.traces.finding import TraceFinding, with_uses
 from dscheck.traces.finding_kinds import FindingKind
@@ -31,7 +31,7 @@ def with_terms_compared(acceptance: TraceFinding, trace: Trace) -> TraceFinding:
     has_term = events.with_other_fields([ENTRY_TERM])
     if not has_term.any():
         return acceptance
-    of_others = [action for action, row in BY_ACTION.items() if row.check != acceptance.check]
+    of_others = [row.action for row in STATED_MEANINGS.values() if row.check != acceptance.check]
     columns = StatedColumns(trace, has_term & events.map_rows(lambda row: row.action not in of_others, bool))
     if not len(columns.at):
         return acceptance

@@ -32,6 +32,7 @@ from dscheck.traces.logs.templates.peer_lists import receivers
 from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.traces.wording.facts import with_facts
 from dscheck.verification.binding.declared.rule_fields import set_rule_fields
+from dscheck.verification.binding.declared.word_declarations import fields_of
 from dscheck.verification.binding.own_meanings import renumber
 from dscheck.verification.binding.plain_claims import with_named_holds
 
@@ -206,7 +207,8 @@ class DeclaredRun:
                 if origin.declared and word.startswith(LEADING_PHRASE):
                     context[at] |= {ENTRY: without_preamble(origin.declared_by_key[ENTRY]), TEMPLATE: word}
         for at in np.flatnonzero(self._events.marks("term") & self._events.with_other_fields([ENTRY, INDEX])).tolist():
-            if not self._origins[at].match.template.optional_holes:  # Otherwise it may be a key of every line.
+            template = self._origins[at].match.template
+            if template.optional_holes.isdisjoint(fields_of(template)["term"]):  # Otherwise it is a key of every line.
                 context[at][ENTRY_TERM] = self._origins[at].declared_by_key["term"]
         of_resources = [action for action, row in BY_ACTION.items() if row.is_of_resource]
         for at in np.flatnonzero(self._events.map_rows(lambda row: row.action in of_resources, bool)).tolist():
