@@ -144,12 +144,15 @@ class _Replay:
         # After an earlier difference, only one side may have to change a variable to arrive at the same value.
         agreed = {name for name, _ in {*self._original.values(after)} & {*self._other.values(self.state)}}
 
-        # Where a time comes from is news only if both sides store or send it, in the same statement.
-        origins = [{(one.subject, one.line) for one in side if one.verb == COMPUTE} for side in (original, other)]
+        # Where a time comes from is news only if both sides send it or store different ones, in the same statement.
+        ours, theirs = (
+            {(one.subject, one.line): one.stored for one in side if one.verb == COMPUTE} for side in (original, other)
+        )
+        news = {key for key in ours.keys() & theirs.keys() if ours[key] is None or ours[key] != theirs[key]}
 
         def matters(effect: StepEffect) -> bool:
             if effect.verb == COMPUTE:
-                return all((effect.subject, effect.line) in side for side in origins)
+                return (effect.subject, effect.line) in news
             return effect.verb not in {"set", "stop"} or effect.subject not in agreed
 
         def located(effect: StepEffect) -> StepEffect:

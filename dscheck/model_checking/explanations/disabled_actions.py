@@ -40,6 +40,7 @@ NOT_DUE = "more time to pass, but another deadline comes first"
 _BY_ROLE = {
     "up": "to be up", "honest": "to be honest", "timer": "its timer to run", "cut": "an uncut link",
     "budget": "remaining fault budget", "channel": "room in the network", "paused": "not to be paused",
+    "time": "other times",
 }  # fmt: skip
 _FAULT_NEEDS = {("recover", "up"): "to be down", ("heal", "cut"): "a cut link", ("resume", "paused"): "to be paused"}
 

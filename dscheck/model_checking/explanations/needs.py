@@ -1,6 +1,6 @@
 """What a false goal needs, an assignment or a message, and which statements and arguments can provide it."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 
 from dscheck.base.record import record
@@ -23,7 +23,7 @@ from dscheck.model_checking.model.physical_time import NUMBERS, TEMPORARY
 from dscheck.model_checking.model.system import Rule
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate
 from dscheck.model_checking.semantics.explaining.data_flow import slots_read
-from dscheck.model_checking.semantics.explaining.distance import distance, unmet_parts
+from dscheck.model_checking.semantics.explaining.distance import UnmetPart, distance, unmet_parts
 from dscheck.model_checking.semantics.step import Transition
 
 _MAX_STATEMENTS = 200  # The number of executed statements by which the arguments of a step are judged.
@@ -193,12 +193,30 @@ class ChangeNeed:
 Need = MessageNeed | ChangeNeed
 
 
-def changes_needed(condition: Expression, scope: EvaluationScope, *, wanted: bool) -> Iterator[ChangeNeed]:
-    """Yield a need for each variable of a condition that has the wrong value."""
-    for part, inner, value in unmet_parts(condition, scope, wanted=wanted):
-        for slot in sorted(slots_read(part, inner)):
-            if inner.layout.slots[slot][0].role != "time":  # No statement of the spec assigns these.
-                yield ChangeNeed(slot, part, inner, value)
+def changes_needed(
+    condition: Expression,
+    scope: EvaluationScope,
+    *,
+    wanted: bool,
+    is_hopeless: Callable[[ChangeNeed], bool] = lambda _: False,
+) -> Iterator[ChangeNeed]:
+    """Yield a need for each variable of a condition that has the wrong value.
+
+    If any one process could satisfy the condition, one is preferred whose needs are not hopeless.
+    """
+
+    def needs_of(unmet: UnmetPart) -> list[ChangeNeed]:
+        part, inner, value = unmet
+        slots = sorted(slots_read(part, inner))
+        # No statement of the spec assigns the variables of real time.
+        return [ChangeNeed(slot, part, inner, value) for slot in slots if inner.layout.slots[slot][0].role != "time"]
+
+    def has_only_hopeless_needs(unmet: UnmetPart) -> bool:
+        needs = needs_of(unmet)
+        return bool(needs) and all(map(is_hopeless, needs))
+
+    for unmet in unmet_parts(condition, scope, wanted=wanted, is_hopeless=has_only_hopeless_needs):
+        yield from needs_of(unmet)
 
 
 def is_constant(value: Expression) -> bool:

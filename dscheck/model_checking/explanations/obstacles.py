@@ -31,14 +31,16 @@ from dscheck.model_checking.explanations.needs import (
     would_meet,
 )
 from dscheck.model_checking.model.analysis.folding import constant_truth
-from dscheck.model_checking.model.analysis.traversal import conjuncts, parts_of
+from dscheck.model_checking.model.analysis.read_sets import writes_in
+from dscheck.model_checking.model.analysis.traversal import conjuncts, free_names, parts_of
 from dscheck.model_checking.model.domains import Value
 from dscheck.model_checking.model.expressions import Apply, Expression
 from dscheck.model_checking.model.layout import State
 from dscheck.model_checking.model.physical_time import holds_times
 from dscheck.model_checking.model.system import Rule, System
 from dscheck.model_checking.semantics.evaluate import EvaluationScope, scope_of
-from dscheck.model_checking.semantics.explaining.data_flow import Output, Slots, flow_of
+from dscheck.model_checking.semantics.explaining.data_flow import Output, Slots, flow_of, slots_read
+from dscheck.model_checking.semantics.explaining.distance import distance
 from dscheck.model_checking.semantics.explaining.explain import source_of
 from dscheck.model_checking.semantics.replay import Run
 from dscheck.model_checking.semantics.step import Transition, rule_transitions
@@ -125,6 +127,8 @@ class _Search:
         cycle = () if loop_from is None else run.steps[loop_from:]
         self._repeated = {self._identity(step) for step in cycle if step.bindings}
         self._rules = [rule for rule in system.rules if is_explained(rule) and rule.process and rule.span]
+        self._read_only = {variable.name for variable in system.variables if variable.role == "shared"}
+        self._read_only -= {write.variable for rule in system.rules for write in writes_in(rule.body)}
         self._latest = {self._identity(step): at for at, step in enumerate(run.steps, start=1) if step.bindings}
         self._result = Obstacles()
         self._waiting: deque[tuple[Need, _Node]] = deque()
@@ -148,11 +152,29 @@ class _Search:
 
         A value that no step assigns is omitted if the condition also accepts one that some step does assign.
         """
-        needs = list(changes_needed(condition, scope, wanted=wanted))
+        needs = list(changes_needed(condition, scope, wanted=wanted, is_hopeless=self._is_hopeless))
         possible = [need for need in needs if any(provides(rule.body, need) for rule in self._rules)]
         for need in needs:
             if need in possible or all(other.slot != need.slot for other in possible):
                 self._queue(need, parent)
+
+    def _is_hopeless(self, need: ChangeNeed) -> bool:
+        """Return whether each step that may meet a need belongs to a process that is barred from it."""
+        providers = (rule for rule in self._rules if provides(rule.body, need))
+        return all(self._is_barred(rule, index) for rule in providers for index in self._indices(rule, need))
+
+    def _is_barred(self, rule: Rule, index: int) -> bool:
+        """Return whether a guard excludes a process by its identity, as `self != Node[0]` does, or since it is down.
+
+        A variable of the process that no step assigns is no such reason: the missing assignment may be the bug.
+        """
+        scope = self._scope_at(index)
+        for test in conjuncts(rule.guard):
+            if free_names(test) <= {"self"} and distance(test, scope):
+                read = (scope.layout.slots[slot][0] for slot in slots_read(test, scope))
+                if all(one.role in {"up", "honest"} or one.name in self._read_only for one in read):
+                    return True
+        return False
 
     def _queue(self, need: ChangeNeed, parent: _Node) -> None:
         is_assigned = need.scope.layout.slots[need.slot][0].role in _ASSIGNED_ROLES

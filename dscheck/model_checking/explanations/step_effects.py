@@ -35,6 +35,7 @@ class StepEffect:
         sender: for `send`, where the message comes from.
         receiver: for `send`, where the message goes.
         line: the 1-based line of the statement, or 0 if it is unknown.
+        stored: for a time that is computed and assigned, its symbolic value within the step.
     """
 
     verb: str
@@ -43,6 +44,7 @@ class StepEffect:
     sender: str = ""
     receiver: str = ""
     line: int = field(default=0, compare=False)
+    stored: Value = field(default=None, compare=False)
 
 
 class Assignment(NamedTuple):
@@ -133,7 +135,31 @@ def _time_assignments(describer: Describer, flow: Flow) -> Iterator[StepEffect]:
     for name, slot in _timed_variables(describer).items():
         if slot in flow.writes and (statement := flow.writes[slot].statement) is not None:
             yield StepEffect("execute", name, source.words(statement), line=source.line_of(statement))
-            yield from _computed_time(describer.system, name, flow.writes[slot].value)
+            yield from _stored_time(describer.system, name, flow.writes[slot])
+
+
+def _stored_time(system: System, name: str, assignment: Output) -> Iterator[StepEffect]:
+    """Describe an assigned time. If it comes from a local or a comparison, name the constants on which that depends."""
+    line = system.source.line_of(assignment.statement)
+    inputs = {id(one): one for one in assignment.inputs}
+    pending = list(inputs.values())
+    for output in pending:  # The list grows.
+        new = {id(one): one for one in output.inputs if id(one) not in inputs}
+        inputs |= new
+        pending += new.values()
+    earlier = [one.value for one in pending]
+    if assignment.statement and _constants_in(system, *earlier):
+        text = system.source.words(assignment.statement) + _constants_in(system, assignment.value, *earlier)
+        yield StepEffect(COMPUTE, name, text, line=line, stored=assignment.stored)
+    else:
+        yield from (replace(one, stored=assignment.stored) for one in _computed_time(system, name, assignment.value))
+
+
+def _constants_in(system: System, *values: Expression) -> str:
+    """Return a clause such as `, where TTL is 5`, or an empty string if the values use no constant."""
+    names = {system.source.words(one.span): one for one in parts_of(values) if isinstance(one, Literal) and one.span}
+    constants = [f"{name} is {system.settings[name]}" for name in names if name in system.settings]
+    return f", where {' and '.join(constants)}" if constants else ""
 
 
 def _computed_time(system: System, subject: str, value: Expression) -> Iterator[StepEffect]:
@@ -145,9 +171,7 @@ def _computed_time(system: System, subject: str, value: Expression) -> Iterator[
             yield from _computed_time(system, subject, then if truth else otherwise)
         case _ if (span := source_of(value)) is not None:
             source = system.source
-            literals = {source.words(one.span): one for one in parts_of(value) if isinstance(one, Literal) and one.span}
-            constants = [f"{name} is {system.settings[name]}" for name in literals if name in system.settings]
-            where = f", where {' and '.join(constants)}" if constants else ""
+            where = _constants_in(system, value)
             yield StepEffect(COMPUTE, subject, f"{subject} = {source.words(span)}{where}", line=source.line_of(span))
 
 

@@ -208,3 +208,39 @@ final: true
     texts = {one.step: one.text for one in contrast.differences} if contrast else {}
     assert (step in texts) is is_named
     assert not is_named or re.fullmatch(r"sends Sign .* before Revoke \(line 9\)", texts[step])
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    "update",
+    [
+        "deadline = max(wanted, deadline) if FIX else wanted",
+        "latest = max(wanted, deadline) if FIX else wanted\n        deadline = latest",
+        "latest = deadline if FIX and asked == 2 else wanted\n        deadline = latest",
+    ],
+)
+def test_a_step_that_stores_another_time_is_the_first_difference(update):
+    text = f"""protocol Shortened
+const FIX = false
+process Store:
+    clock physical
+    var deadline: time = 0
+    var asked: 0..2 = 0
+    var expired = false
+    timer ttl
+    timer guard = 3
+    action lock when asked == 0 or (asked == 1 and running(guard)):
+        asked += 1
+        if asked == 1:
+            start guard
+        wanted = now + (5 if asked == 1 else 1)
+        {update}
+        start ttl until deadline
+    on timeout ttl:
+        expired = true
+    on timeout guard:
+        pass
+invariant once: not (Store.expired and running(Store.guard))
+final: true
+{FIXED}"""
+    assert counterexample(text).contrast.differences[0].step == 2

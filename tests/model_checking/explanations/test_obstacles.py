@@ -205,3 +205,17 @@ def test_a_seeded_bug_gets_an_explanation_of_bounded_size(bug):
     for shown in runs:
         assert shown.why
         assert len({shown.steps[cause.step - 1].line for cause in shown.causes}) <= 4
+
+
+@pytest.mark.parametrize("excluded", ["Node[0]", "founder"])
+def test_a_goal_for_any_process_is_explained_by_one_that_could_reach_it(excluded):
+    text = f"""protocol Successor
+one founder in Node
+process Node[3] ordered:
+    var leading = false
+    var trusting = true
+    fair action stand when self != {excluded} and not trusting:
+        leading = true
+eventually led: any(n.leading for n in Node)
+"""
+    assert "stand needs not trusting" in str(dscheck.check_text(text))

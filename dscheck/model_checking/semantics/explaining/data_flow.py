@@ -10,6 +10,7 @@ from typing import Any
 
 from dscheck.base.record import mutable, record
 from dscheck.base.source import Span
+from dscheck.model_checking.model.analysis.folding import constant_truth
 from dscheck.model_checking.model.analysis.traversal import parts_of
 from dscheck.model_checking.model.domains import Value
 from dscheck.model_checking.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Require, Write
@@ -67,6 +68,7 @@ class Output:
         decisions: the enclosing `if` statements, outermost first.
         statement: the location of an assignment or `send` of the spec.
         stored: the value that an assignment has stored.
+        inputs: the earlier values of this step that `value` reads, and the tests that have selected an assigned one.
     """
 
     value: Expression
@@ -74,6 +76,7 @@ class Output:
     decisions: tuple[Decision, ...]
     statement: Span | None = None
     stored: Value = None
+    inputs: tuple[Output, ...] = field(default=(), compare=False, repr=False)
 
 
 @mutable
@@ -170,14 +173,15 @@ class _Stopped(Exception):
 
 @record
 class _Block:
-    """The context of a block: its names, the slots from which each was computed, and the enclosing decisions."""
+    """The context of a block: its names, how each was computed, the enclosing decisions, and the constant tests."""
 
     scope: EvaluationScope
-    sources: Mapping[str, Slots]
+    sources: Mapping[str, Output]
     decisions: tuple[Decision, ...]
+    switches: tuple[Output, ...] = ()
 
-    def bind(self, name: str, value: Value, reads: Slots) -> _Block:
-        return _Block(self.scope.bind(name, value), {**self.sources, name: reads}, self.decisions)
+    def bind(self, name: str, value: Value, source: Output) -> _Block:
+        return replace(self, scope=self.scope.bind(name, value), sources={**self.sources, name: source})
 
 
 class _Tracer:
@@ -198,13 +202,17 @@ class _Tracer:
 
     def _output(self, expression: Expression, block: _Block) -> Output:
         reads: set[int] = set()
-        for slot in slots_read(expression, block.scope.at(self._state)):
-            reads |= self.flow.writes[slot].reads if slot in self.flow.writes else {slot}
-        for part in parts_of(expression):
-            if isinstance(part, Bound):
-                reads |= block.sources.get(part.name, frozenset())
+        inputs: list[Output] = []
+        for slot in sorted(slots_read(expression, block.scope.at(self._state))):
+            if slot in self.flow.writes:
+                inputs.append(self.flow.writes[slot])
+            else:
+                reads.add(slot)
+        names = (part.name for part in parts_of(expression) if isinstance(part, Bound))
+        inputs += (block.sources[name] for name in names if name in block.sources)
+        reads.update(*(one.reads for one in inputs))
         self.flow.reads |= reads
-        return Output(expression, frozenset(reads), block.decisions)
+        return Output(expression, frozenset(reads), block.decisions, inputs=tuple(inputs))
 
     def _stop(self, expression: Expression, block: _Block) -> _Stopped:
         self.flow.failure = self._output(expression, block)
@@ -220,17 +228,17 @@ class _Tracer:
                 case If():
                     self._branch(effect, block)
                 case ForEach(name, over, body):
-                    reads = self._output(over, block).reads
+                    source = self._output(over, block)
                     for element in elements_of(self.value(over, block), over.domain):
-                        self.run(body, block.bind(name, element, reads))
+                        self.run(body, block.bind(name, element, source))
                 case Choose(name, over, body):
-                    self.run(body, block.bind(name, self._chosen(over, block), self._output(over, block).reads))
+                    self.run(body, block.bind(name, self._chosen(over, block), self._output(over, block)))
                 case LetIn(name, value, body):
                     if isinstance(value, Apply) and value.operator == "message":
                         self._built = value
                     if effect.statement is not None:
                         self.flow.local_assignments[_local_of(name)] = effect.statement
-                    self.run(body, block.bind(name, self.value(value, block), self._output(value, block).reads))
+                    self.run(body, block.bind(name, self.value(value, block), self._output(value, block)))
                 case Assert(test) if not self.value(test, block):
                     condition = effect.original or test
                     self.flow.refuted = condition, block.scope.at(self._state)
@@ -258,7 +266,10 @@ class _Tracer:
     def _write(self, write: Write, block: _Block) -> None:
         slot = block.scope.layout.slot(write.variable, tuple(self.value(index, block) for index in write.indices))
         value = self.value(write.value, block)
-        self.flow.writes[slot] = replace(self._output(write.value, block), statement=write.statement, stored=value)
+        output = self._output(write.value, block)
+        # An assignment that the lowering has made of `a if c else b` stands under the test `c`.
+        inputs = output.inputs if write.statement else (*output.inputs, *block.switches)
+        self.flow.writes[slot] = replace(output, statement=write.statement, stored=value, inputs=inputs)
         self.flow.assignments.append((slot, self.flow.writes[slot]))
         self._state = (*self._state[:slot], value, *self._state[slot + 1 :])
 
@@ -269,4 +280,6 @@ class _Tracer:
             decision = Decision(statement, block.scope.at(self._state), truth, reads)
             self.flow.decisions.append(decision)
             block = replace(block, decisions=(*block.decisions, decision))
+        elif constant_truth(statement.test) is not None:
+            block = replace(block, switches=(*block.switches, Output(statement.test, frozenset(), ())))
         self.run(statement.then if truth else statement.otherwise, block)

@@ -5,8 +5,10 @@ up, a disjunction takes the smallest, and a comparison of numbers or sets depend
 what an explanation shows, and never affects a verdict.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from functools import partial
+from itertools import islice
 
 from dscheck.model_checking.model.analysis.traversal import parts_of
 from dscheck.model_checking.model.domains import Int, Set
@@ -25,6 +27,9 @@ from dscheck.model_checking.semantics.evaluate import EvaluationScope, StepFaile
 _COMPARISONS = frozenset({"==", "!=", "<", "<=", ">", ">="})
 _BUILT_IN = frozenset({"quiet", "silence"})  # Their definitions would outweigh the rest of a formula.
 _NO_ELEMENT = 10.0  # An `exists` without candidates is further from true than one with a poor candidate.
+
+UnmetPart = tuple[Expression, EvaluationScope, bool]
+"""A comparison, its scope, and the value that it needs."""
 
 
 def distance(formula: Expression, scope: EvaluationScope, *, wanted: bool = True) -> float:
@@ -77,32 +82,40 @@ def _gap(left: Expression, right: Expression, scope: EvaluationScope) -> float:
 
 
 def unmet_parts(
-    formula: Expression, scope: EvaluationScope, *, wanted: bool
-) -> Iterator[tuple[Expression, EvaluationScope, bool]]:
+    formula: Expression,
+    scope: EvaluationScope,
+    *,
+    wanted: bool,
+    is_hopeless: Callable[[UnmetPart], bool] = lambda _: False,
+) -> Iterator[UnmetPart]:
     """Yield the comparisons that must change to give a formula the wanted value, each with the value that it needs.
 
     Only the first element that refutes a `forall` is included, and only the closest element of an `exists`.
+    An element with a part that `is_hopeless` comes after all others.
     """
     if not distance(formula, scope, wanted=wanted):
         return
+    parts = partial(unmet_parts, is_hopeless=is_hopeless)
     with suppress(StepFailed):
         match formula:
             case Apply("not", (negated,)):
-                yield from unmet_parts(negated, scope, wanted=not wanted)
+                yield from parts(negated, scope, wanted=not wanted)
             case Connective(kind, left, right):
                 if kind != "implies" or not wanted:  # Falsifying the premise is not what an implication intends.
-                    yield from unmet_parts(left, scope, wanted=wanted != (kind == "implies"))
-                yield from unmet_parts(right, scope, wanted=wanted)
+                    yield from parts(left, scope, wanted=wanted != (kind == "implies"))
+                yield from parts(right, scope, wanted=wanted)
             case Quantified(kind, name, over, body):
                 scopes = [scope.bind(name, element) for element in elements(over, scope)]
                 unmet = [inner for inner in scopes if distance(body, inner, wanted=wanted)]
                 if (kind == "exists") == wanted:
                     unmet.sort(key=lambda inner: distance(body, inner, wanted=wanted))
-                yield from unmet_parts(body, unmet[0], wanted=wanted) if unmet else [(formula, scope, wanted)]
+                    hopeful = (inner for inner in unmet if not any(map(is_hopeless, parts(body, inner, wanted=wanted))))
+                    unmet = list(islice(hopeful, 1)) or unmet
+                yield from parts(body, unmet[0], wanted=wanted) if unmet else [(formula, scope, wanted)]
             case Conditional(test, then, otherwise):
-                yield from unmet_parts(then if evaluate(test, scope) else otherwise, scope, wanted=wanted)
+                yield from parts(then if evaluate(test, scope) else otherwise, scope, wanted=wanted)
             case Let(name, value, body) if not any(isinstance(part, Read) for part in parts_of(value)):
-                yield from unmet_parts(body, scope.bind(name, evaluate(value, scope)), wanted=wanted)
+                yield from parts(body, scope.bind(name, evaluate(value, scope)), wanted=wanted)
             case Invoke(name) if name in _BUILT_IN:
                 return
             case _:
