@@ -11,6 +11,7 @@ from dscheck.language import syntax
 from dscheck.language.assumptions import check_assumptions
 from dscheck.language.blocks.block_constants import block_constants
 from dscheck.language.bodies import check_bodies, check_properties, check_uncalled
+from dscheck.language.call_arguments import with_positional_calls
 from dscheck.language.certificates import check_certificates
 from dscheck.language.checked import CheckedSpec, Tables
 from dscheck.language.compound_constants import compound_constants, with_constants_as_functions, with_known_lengths
@@ -30,6 +31,7 @@ from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
 from dscheck.language.shorthands import (
     without_compound_forms,
     without_declaration_shorthands,
+    without_library_forms,
     without_shorthands,
     without_stars,
 )
@@ -103,6 +105,8 @@ def analyse(
     written = spec
     receivers = receivers or {}
     findings = Findings()
+    if not is_rule_file(source.text):
+        spec = without_library_forms(spec, source, findings)
     spec = without_compound_forms(spec, source, findings)
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
@@ -121,6 +125,7 @@ def analyse(
     if is_rule_file(source.text):
         collect(spec, findings)
         raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
+    spec = with_positional_calls(spec, source, findings)
     spec = with_plain_spellings(spec, source, decimals, findings)
     spec, measured_lists = with_known_lengths(spec)
     scratch = _context(source, without_shorthands(spec, source, Findings(), receivers), Findings())

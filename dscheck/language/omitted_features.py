@@ -46,6 +46,32 @@ FOLD = (
 FOLD_NAMES = lazy_pattern(r"(?i:(?:fold|reduce)_?(?:l|r|left|right|set|seq|function)?|accumulate)")
 """What other languages call a fold."""
 
+_COUNTS = "write `l.count(x)`, `{x: l.count(x) for x in l}`, or `max(l, key = l.count)` for the most common element"
+PYTHON_FUNCTIONS = {
+    "deque": "write `list(l)`; a list has the methods of a deque",
+    "sort": "write `sorted(l)`, which returns a new list",
+    "evolve": "write `replace(r, field = value)`",
+    "round": "all numbers are integers; to round `a / b`, with a half going up, write `(2 * a + b) // (2 * b)`",
+    "isinstance": "a value has one type; write `r is not None`, or give the record a tag and test `r.kind == put`",
+    "accumulate": "write `[sum(l[:i + 1]) for i in range(len(l))]`",
+    "takewhile": "write `[x for i, x in enumerate(l) if all(f(y) for y in l[:i + 1])]`",
+    "dropwhile": "write `[x for i, x in enumerate(l) if not all(f(y) for y in l[:i + 1])]`",
+    "islice": "write `l[:n]` or `l[a:b]`",
+    "prod": "write `total = 1`, and then `for x in l: total *= x`",
+    "median_low": "write `sorted(l)[(len(l) - 1) // 2]`",
+    **dict.fromkeys(("median", "median_high"), "for the upper of two middle values, write `sorted(l)[len(l) // 2]`"),
+    **dict.fromkeys(("Counter", "most_common"), _COUNTS),
+    "defaultdict": "write `{}`, and read it with `m.get(k, 0)` or change it with `m.setdefault(k, []).append(x)`",
+}
+"""What to write for the functions of Python that have no counterpart, with or without the name of their module."""
+
+PYTHON_MODULES = frozenset({"random", "math", "itertools", "functools", "collections", "statistics", "operator"})
+
+TIME_LEFT = (
+    "a timer does not tell how much time is left; declare `clock physical`, keep the deadline in a variable of the "
+    "type `time`, as in `deadline = max(deadline, now + 5s)`, and write `start {timer} until deadline`"
+)
+
 VALUES_AS_TYPE = (
     "for one of several names, write `idle | busy`; for numbers, a range that includes them, such as `1..5`; "
     "for a set of values, `set[T]`"
@@ -91,10 +117,7 @@ _METHODS = {
     **dict.fromkeys(("delete", "erase"), "`s.remove(x)` or `del m[k]`"),
     "popitem": "`choose k in m:`, and then `m.pop(k)`",
     "sorted": "`sorted(l)`",
-    **dict.fromkeys(
-        ("replace", "_replace"),
-        "`lease.expiry = …` to change a field of a record; to keep the original, first copy it with `var new = lease`",
-    ),
+    **dict.fromkeys(("replace", "_replace"), "`r = r._replace(field = value)`, or `r.field = value`"),
     "put": "`m[k] = v`",
     "first": "`l[0]`",
     "last": "`l[-1]`",
@@ -110,6 +133,8 @@ def method_call(method: str, span: Span) -> Diagnostic:
     advice = f"declare a top-level function, `def {method}(x) = …`, and call it as `{method}(x)`"
     if method.lower() in _METHODS:
         advice = f"write {_METHODS[method.lower()]}"
+    elif method in PYTHON_FUNCTIONS and method not in RECEIVERS:
+        advice = PYTHON_FUNCTIONS[method]
     elif method in RECEIVERS:
         advice = "it changes a variable or local, so call it on one, in a body"
     elif FOLD_NAMES.fullmatch(method):

@@ -148,16 +148,21 @@ class _Rewriter:
         """Refuse `forall k, v in m.items()`, which looks like unpacking, but would range over all pairs of entries."""
         for first in binders:
             shared = [binder.name for binder in binders if binder.over.span == first.over.span]
-            match first.over:
-                case syntax.MemberCall(syntax.Attribute(_, function)) | syntax.Call(function) if len(shared) > 1:
-                    if function.name not in {"items", "zip", "enumerate"} or function.name in self._callables:
-                        continue
-                    span = shared[0].span.to(shared[-1].span)
-                    self._findings.error(
-                        "DS0341",
-                        "only `for` unpacks without parentheses",
-                        span,
-                        "each of these would range over all the tuples",
-                        advice="for all pairs of tuples, repeat the collection after each name",
-                        fix=Fix(span, f"({self._source.slice(span)})", "unpack each tuple"),
-                    )
+            if len(shared) > 1 and self._yields_tuples(first.over):
+                span = shared[0].span.to(shared[-1].span)
+                self._findings.error(
+                    "DS0341",
+                    "only `for` unpacks without parentheses",
+                    span,
+                    "each of these would range over all the tuples",
+                    advice="for all pairs of tuples, repeat the collection after each name",
+                    fix=Fix(span, f"({self._source.slice(span)})", "unpack each tuple"),
+                )
+
+    def _yields_tuples(self, collection: syntax.Expression) -> bool:
+        match collection:
+            case syntax.Tuples() | syntax.LibraryCall(syntax.Identifier("pairwise" | "combinations" | "permutations")):
+                return True
+            case syntax.MemberCall(syntax.Attribute(_, function)) | syntax.Call(function):
+                return function.name in {"items", "zip", "enumerate"} - self._callables
+        return False

@@ -142,7 +142,7 @@ REFUSED = {
     "switch on a tuple": (node_with("action go:\n        switch (role, e):\n            pass"), "DS0127", "match"),
     "or in a pattern": (node_with("action go:\n        match 1:\n            case 0 or 1: pass"), "DS0127", "a | b"),
     "unknown pattern": (node_with("action go:\n        match e:\n            case [x]: e = x"), "DS0447", "guard"),
-    "replace": (node_with("action go: e = replace(e, term=1)"), "DS0205", "e.term = 1"),
+    "replace": (node_with("action go: e = evolve(e, term=1)"), "DS0205", "replace(r, field = value)"),
     "a printed fraction": (timing("given T(b) - T(a) <= 10/3ms"), "DS0330", "10ms / 3"),
     "space before ppm": (timing("clock C drift 50 ppm"), "DS0127", "remove the space"),
     "offset before drift": (timing("clock C offset 5ms drift 1%"), "DS0127", "drift 1% offset"),

@@ -154,7 +154,7 @@ FORMS = [
     (ACTION + "        start t «in» 5\n", "follows `for`"),
     (PROCESS + "eventually e: true «within» 5\n", "only `~>` can have a deadline"),
     ("protocol P\ndef «f»(y):\n    pass\n", "this function returns no value"),
-    (ACTION + "        put(«x» = 1)\n", "only records and messages have named fields"),
+    (ACTION + "        invoke put(«x» = 1)\n", "this call takes no named arguments"),
     ("protocol P\n«invariant» forall p in Node: p.m == 1\n", "a property needs a name"),
     ("protocol P\n«eventually always» (Node.m == 1)\n", "a property needs a name"),
     ("protocol P\n«reachable» Node.m == 1\n", "a property needs a name"),

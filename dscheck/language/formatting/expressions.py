@@ -187,6 +187,8 @@ def _append_last_operand(
 
 
 def _pair(key: syntax.Expression, value: syntax.Expression) -> str:
+    if key == syntax.MERGED:
+        return f"**{format_operand(value, UNION)}"
     # A quantifier has a colon of its own: as a key it gets parentheses, although it would parse without.
     return f"{format_operand(key, IFF)}: {format_expression(value)}"
 

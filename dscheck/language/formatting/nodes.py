@@ -211,6 +211,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Assignments: "{items}",
     syntax.Assign: "{target} {operator} {value}",
     syntax.ParallelAssignment: "{targets} = {values}",
+    syntax.StarredAssignment: "{targets} = {values}",
     syntax.ChainedAssignment: lambda node: " = ".join(_text(part, QUANTIFIER) for part in (*node.targets, node.value)),
     syntax.Match: "match {subject}:",
     syntax.Case: lambda node: f"case {format_operand(node.pattern, UNION)}" + fill("{guard: if ·}:", node),

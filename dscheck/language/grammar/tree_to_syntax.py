@@ -138,7 +138,8 @@ def _call_on_generator(tree: Tree) -> syntax.Call:
 def _generator_and_default(tree: Tree) -> syntax.Call:
     function, head, *clauses, default = children_of(tree)
     generator = _generated(head, clauses, syntax.LazyGenerator)
-    return syntax.Call(identifier(function), (generator, _node(default)), span=span_of(tree))
+    name = only_child(identifier)(function) if isinstance(function, Tree) else identifier(function)
+    return syntax.Call(name, (generator, _node(default)), span=span_of(tree))
 
 
 def _generated(
@@ -240,9 +241,13 @@ def _for(tree: Tree) -> syntax.For:
 def _parallel_assignment(tree: Tree) -> syntax.ParallelAssignment:
     pattern, sign, *values = children_of(tree)
     targets = _node(pattern).items
+    stars = [target for target in syntax.single_targets(targets) if isinstance(target, syntax.Starred)]
+    if stars and (len(stars) > 1 or stars[0] not in targets or len(values) > 1):
+        raise RejectedError("stars", stars[-1].span)
     if sign != "=" or len(values) not in (1, len(targets)):
         raise RejectedError("targets", span_of(tree))
-    return syntax.ParallelAssignment(targets, tuple(map(_node, values)), span=span_of(tree))
+    kind = syntax.StarredAssignment if stars else syntax.ParallelAssignment
+    return kind(targets, tuple(map(_node, values)), span=span_of(tree))
 
 
 def _chained_assignment(tree: Tree) -> syntax.ChainedAssignment:
@@ -519,7 +524,7 @@ BUILDERS: dict[str, Builder] = {
     "messages": build(syntax.Messages, [_node]),
     "message": build(syntax.Message, identifier, _optional_list, bool),
     "function": _function,
-    "parameter": build(syntax.Parameter, identifier, _node),
+    "parameter": build(syntax.Parameter, identifier, _node, _node),
     "field": build(syntax.Parameter, identifier, _node, _node),
     "shared": _shared,
     "one": _one,
@@ -700,6 +705,8 @@ BUILDERS: dict[str, Builder] = {
     "clamped_slice": build(syntax.ClampedSlice, _node, _node, _node, _node),
     "call_on_generator": _call_on_generator,
     "generator_and_default": _generator_and_default,
+    "generator_and_start": _generator_and_default,
+    "merged": lambda tree: (syntax.MERGED, _node(children_of(tree)[0])),
     "starred": build(syntax.Starred, _node),
     "interval_set": build(syntax.Interval, _node, ..., _node),
     "call": build(syntax.Call, identifier, _node),

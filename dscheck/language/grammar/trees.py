@@ -50,7 +50,9 @@ class Tree:
 
 
 type Node = Tree | Token | None
-Reason = Literal["digits", "amount", "helper", "names", "scope", "targets", "within", "unnamed", "quorum", "message"]
+Reason = Literal[
+    "digits", "amount", "helper", "names", "scope", "targets", "stars", "within", "unnamed", "quorum", "message"
+]
 
 
 class RejectedError(Exception):
@@ -59,9 +61,10 @@ class RejectedError(Exception):
     Attributes:
         reason: `digits` for an overlong number, `amount` for a budget without `up to`, `helper` for a helper
             outside a process, `names` for a `for` that binds several names, `scope` for a temporal operator whose
-            operand is unclear, `targets` for several targets without `=` and a value for each, `within` for a time
-            limit on a general temporal formula, `unnamed` for `always eventually:`, `quorum` for a quorum of several
-            messages, or `message` for a `send` of something else.
+            operand is unclear, `targets` for several targets without `=` and a value for each, `stars` for a
+            misplaced `*` among them, `within` for a time limit on a general temporal formula, `unnamed` for
+            `always eventually:`, `quorum` for a quorum of several messages, or `message` for a `send` of
+            something else.
         span: The offending text.
     """
 

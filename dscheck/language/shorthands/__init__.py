@@ -7,7 +7,9 @@ The type checker and all later stages thus never see them, and need no code for 
     match e:                    see `matching`
     a = b = e                   see `chained_assignments`
     on Vote(true), and so on    see `declarations`
-    f(*pair), [*l, x]           see `stars`
+    first, *rest = l            see `starred_targets`
+    map(f, l), pow(a, b)        see `library`
+    f(*pair), [*l, x], {**m}    see `stars`
     x = e, l.append(x), break   see `python_forms`
     expect violates assert      expect violates assertion
     expect violates final       expect deadlock
@@ -25,12 +27,26 @@ from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.findings import Findings
 from dscheck.language.keywords import FIELD_VALUES, PYTHON_VALUES
+from dscheck.language.shorthands.library import expand_library
 from dscheck.language.syntax.traversal import walk
 
 _BUILT_IN_CHECKS = {"assert": "assertion", "final": "deadlock", "deadlock": "deadlock"}
 _COMPOUND_FORMS = frozenset({syntax.Variants, syntax.Match, syntax.ChainedAssignment})
 _CORE_SIGNS = ("=", "+=", "-=")
 _MAY_BE_REWRITTEN = syntax.Shorthand | syntax.MemberCall | syntax.FunctionBody | syntax.Unpacking | syntax.LocalVariable
+
+
+def without_library_forms(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
+    """Return `spec` without starred targets and the functions of Python's library.
+
+    Raises:
+        SpecError: Such a function is used in a way that has no rewrite.
+    """
+    if syntax.StarredAssignment in map(type, walk(spec)):
+        from dscheck.language.shorthands.starred_targets import without_starred_targets
+
+        spec = without_starred_targets(spec, source)
+    return expand_library(spec, source, findings)
 
 
 def without_compound_forms(spec: syntax.Spec, source: SourceFile, findings: Findings) -> syntax.Spec:
@@ -66,7 +82,7 @@ def without_compound_forms(spec: syntax.Spec, source: SourceFile, findings: Find
 
 def without_stars(spec: syntax.Spec, source: SourceFile, receivers: Mapping[Span, str]) -> syntax.Spec:
     """Return `spec` with the rewrites that `stars` lists. That module is loaded only if there is a star."""
-    if syntax.Starred not in map(type, walk(spec)):
+    if "**" not in source.text and syntax.Starred not in map(type, walk(spec)):
         return spec
     from dscheck.language.shorthands.stars import expand_stars
 
@@ -176,7 +192,7 @@ def _has_shorthand(node: syntax.Process | syntax.Function, shared: set[str]) -> 
             return True
         if isinstance(part, syntax.Attribute) and part.base == syntax.Name("self"):
             return True
-        if isinstance(part, syntax.For) and isinstance(part.binder.over, syntax.Call | syntax.IfElse):
+        if isinstance(part, syntax.For) and isinstance(part.binder.over, syntax.Call | syntax.IfElse | syntax.LazyList):
             return True
         if isinstance(part, syntax.Assign) and isinstance(part.target, syntax.ClampedSlice):
             return True

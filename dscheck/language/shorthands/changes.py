@@ -86,6 +86,11 @@ class Changes:
             for callee in self._callees(name):
                 yield from (change for change in self._direct(callee.body) if change.place.root in self.state)
 
+    def timer_statements(self, code: object) -> Iterator[syntax.StartTimer | syntax.StopTimer]:
+        """Yield each `start` and `stop` in `code`, and in the helpers and functions that it calls."""
+        callees = tuple(callee.body for name in self._called(code) for callee in self._callees(name))
+        return (node for node in walk((code, callees)) if isinstance(node, syntax.StartTimer | syntax.StopTimer))
+
     def has_effects(self, name: str) -> bool:
         """Return whether `name` is a function of the process that does more than compute its value."""
         if not isinstance(self.definitions.get(name), syntax.Function):

@@ -17,7 +17,7 @@ class Environment:
 
     Attributes:
         taken: The names that an assignment cannot declare: variables, constants, enum values and processes.
-        functions: The names of all functions of the spec.
+        function_declarations: All functions of the spec.
         receivers: By the location of a change such as `x.pop(0)`, the kind of collection that `x` turned out to be.
             The location of an argument is a key if it turned out to be optional.
         variables: The names of the variables of all processes.
@@ -27,10 +27,15 @@ class Environment:
     findings: Findings
     changes: Changes
     taken: set[str]
-    functions: set[str]
+    function_declarations: list[syntax.Function]
     receivers: Mapping[Span, str]
     variables: set[str]
     _uses: Counter[str] = field(default_factory=Counter)
+
+    @property
+    def functions(self) -> set[str]:
+        """The names of all functions of the spec."""
+        return {function.name.name for function in self.function_declarations}
 
     def fresh_name(self, stem: str) -> str:
         """Return a name that occurs neither in the spec nor in an earlier rewrite."""

@@ -68,7 +68,7 @@ def _environment(
 ) -> Environment:
     state = {member.name.name for member in members if isinstance(member, syntax.Variable)}
     taken = set(VALUES)
-    functions = set()
+    functions = []
     process_functions = set()
     variables = set()
     for node in walk(spec):
@@ -83,8 +83,8 @@ def _environment(
                 variables |= {member.name.name for member in own if isinstance(member, syntax.Variable)}
             case syntax.EnumType(literals=literals) | syntax.InlineEnum(literals):
                 taken.update(literal.name for literal in literals)
-            case syntax.Function(name):
-                functions.add(name.name)
+            case syntax.Function():
+                functions.append(node)
     definitions = {member.name.name: member for member in members if isinstance(member, Definition)}
     changes = Changes(state, definitions, process_functions)
     return Environment(source, findings, changes, taken | state, functions, receivers, variables)

@@ -345,10 +345,14 @@ def _always_evaluated(node: object) -> tuple[syntax.Expression, ...]:
             return tuple(filter(None, (index, duration, until)))
         case syntax.Call(syntax.Identifier("running" | "signed" | "said")):
             return ()
+        case syntax.Call(_, arguments) | syntax.CallHelper(_, arguments) if not isinstance(node, syntax.BuiltinCall):
+            values = (part.value if isinstance(part, syntax.NamedArgument) else part for part in arguments)
+            written = (value for value in values if not isinstance(value, syntax.Lambda))
+            return tuple(sorted(written, key=lambda value: value.span.start))  # Likewise for named arguments.
     if isinstance(node, _NEVER_EVALUATED_EARLY):
         return ()
-    written = (part.value if isinstance(part, syntax.NamedArgument) else part for part in children(node))
-    return tuple(part for part in written if not isinstance(part, syntax.Identifier | syntax.Lambda))  # type: ignore[misc]
+    parts = (part.value if isinstance(part, syntax.NamedArgument) else part for part in children(node))
+    return tuple(part for part in parts if not isinstance(part, syntax.Identifier | syntax.Lambda))  # type: ignore[misc]
 
 
 def _are_independent(items: Sequence[syntax.Assign]) -> bool:

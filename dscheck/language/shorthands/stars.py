@@ -3,6 +3,7 @@
     written             rewritten
     [a, *l, b]          [a] + list(l) + [b]
     {a, *l}             {a} + set(l)
+    {**m, k: v}         dict(m) | {k: v}
     max(a, *l)          max([x for x in [a, *l] if len([a, *l]) > 1]), since Python needs two arguments
     s.union(*sets)      s.union({x for t in sets for x in t}), and likewise for `difference`
     f(*pair)            f(pair[0], pair[1]), and likewise in a message or tuple
@@ -33,6 +34,8 @@ def expand_stars(spec: syntax.Spec, source: SourceFile, sizes: Mapping[Span, str
                 return replace(node, over=substituted(syntax.ListOf(visited, span=listed.span), convert))
             case syntax.Binary("in" | "not in", _, syntax.TupleOf(visited) as listed) if any(map(_is_starred, visited)):
                 return substituted(replace(node, right=syntax.ListOf(visited, span=listed.span)), convert)
+            case syntax.MapOf(entries) if any(key == syntax.MERGED for key, _ in entries):
+                return _merged(replace(node, items=substituted(entries, convert)))
         field = "items" if isinstance(node, syntax.ListOf | syntax.SetOf | syntax.TupleOf) else "arguments"
         if not any(map(_is_starred, getattr(node, field, ()))):
             return None
@@ -66,6 +69,16 @@ def _concatenated(literal: syntax.ListOf | syntax.SetOf) -> syntax.Expression:
         else:
             parts.append(replace(literal, items=tuple(items)))
     return reduce(lambda left, right: syntax.Binary("+", left, right, span=literal.span), parts)
+
+
+def _merged(literal: syntax.MapOf) -> syntax.Expression:
+    parts: list[syntax.Expression] = []
+    for is_merged, entries in groupby(literal.items, lambda entry: entry[0] == syntax.MERGED):
+        if is_merged:
+            parts += (syntax.builtin_call("dict", value, span=value.span) for _, value in entries)
+        else:
+            parts.append(replace(literal, items=tuple(entries)))
+    return reduce(lambda left, right: syntax.Binary("|", left, right, span=literal.span), parts)
 
 
 def _as_one_collection(arguments: _Items, source: SourceFile) -> _Items:

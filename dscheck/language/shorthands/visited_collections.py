@@ -28,6 +28,7 @@ def check_visited_collections(body: syntax.Block, environment: Environment) -> N
     for loop in walk(body):
         if not isinstance(loop, syntax.For):
             continue
+        _check_lazy_lists(loop, environment)
         for collection, is_view in _visited(loop.binder.over, environment, is_view=False):
             visited = place_of(collection)
             if visited is None:
@@ -36,6 +37,44 @@ def check_visited_collections(body: syntax.Block, environment: Environment) -> N
                 is_python = is_view or change.is_method or visited.root not in declared
                 if is_python and _disturbs(change, visited, loop.binder, is_view=is_view):
                     _report(change, collection, environment)
+
+
+def _check_lazy_lists(loop: syntax.For, environment: Environment) -> None:
+    """Report a loop that changes what `map` or `filter` reads, since Python computes each element when it is due."""
+    continuing = _before_next_iteration(loop.body)
+    for lazy in _lazy_lists(loop.binder.over):
+        read = _names_read(lazy, environment)
+        changes = [change.node for change in environment.changes.within(continuing) if change.place.root in read]
+        changes += (node for node in environment.changes.timer_statements(continuing) if node.timer.name in read)
+        for change in changes[:1]:
+            text = environment.source.words(lazy.span)
+            environment.findings.error(
+                "DS0444",
+                f"this changes what `{text}` reads while a loop visits it",
+                change.span,
+                "Python would see the change in later iterations",
+                related=(Label(lazy.span, "the loop visits this"),),
+                advice=f"compute each element in the loop; only if it should not see the change, visit `list({text})`",
+            )
+
+
+def _lazy_lists(over: syntax.Expression) -> Iterator[syntax.Expression]:
+    match over:
+        case syntax.LazyList() | syntax.LibraryCall(syntax.Identifier("pairwise")):
+            yield over
+        case syntax.Call(syntax.Identifier("enumerate" | "zip"), arguments):
+            yield from chain.from_iterable(map(_lazy_lists, arguments))
+
+
+def _names_read(code: syntax.Expression, environment: Environment) -> set[str]:
+    """Return all names and attributes in an expression, and in the functions that it may call."""
+    names: set[str] = set()
+    bodies = [code]
+    for body in bodies:  # The list grows.
+        found = {node.name for node in walk(body) if isinstance(node, syntax.Name | syntax.Identifier)} - names
+        names |= found
+        bodies += (function.body for function in environment.function_declarations if function.name.name in found)
+    return names
 
 
 def check_arguments(body: syntax.Block, environment: Environment) -> None:

@@ -168,6 +168,17 @@ class BuiltinCall(Call):
     """A call that a rewrite has made. It means the built-in function, even if the spec defines one of that name"""
 
 
+@record
+class LibraryCall(BuiltinCall):
+    """What the analysis makes of a function of Python's library that needs types, such as `replace(r, term = 1)`
+
+    Attributes:
+        is_symmetric: For `combinations`, whether the order of the items in each tuple does not matter.
+    """
+
+    is_symmetric: bool = False
+
+
 def builtin_call(name: str, *arguments: Expression, span: Span = NOWHERE) -> BuiltinCall:
     """Return a call of a built-in function. No rewrite may use a plain `Call`, whose name the spec can capture."""
     return BuiltinCall(Identifier(name, span=span), arguments, span=span)
@@ -190,7 +201,7 @@ class Starred(Node):
 
 @record
 class Lambda(Node):
-    """`lambda e: e.term`, as the `key` of `sorted`, `min` or `max`"""
+    """`lambda e: e.term`, as the `key` of `sorted`, `min` or `max`, or the function of `map` or `filter`"""
 
     name: Identifier
     body: Expression
@@ -234,9 +245,12 @@ class Positions(Interval):
 
 @record
 class MapOf(Node):
-    """`{a: 1, b: 2}`"""
+    """`{a: 1, b: 2}`. In `{**m, a: 1}`, the key of `m` is `MERGED`."""
 
     items: tuple[tuple[Expression, Expression], ...]
+
+
+MERGED = Name("**")
 
 
 @record
@@ -288,6 +302,16 @@ class LazyGenerator(Comprehension):
 
 
 @record
+class LazyList(Comprehension):
+    """What the analysis makes of `map`, `filter` or `chain`, whose elements Python computes as they are visited"""
+
+
+@record
+class Tuples(Comprehension):
+    """What the analysis makes of `product(a, b)`: its element is the tuple of the names that its generators bind"""
+
+
+@record
 class MapComprehension(Node):
     """`{k: v for q in S if c}`; `more` has any further generators"""
 
@@ -296,6 +320,11 @@ class MapComprehension(Node):
     binder: Binder
     condition: Expression | None
     more: tuple[Generator, ...] = ()
+
+
+@record
+class FromKeys(MapComprehension):
+    """What the analysis makes of `dict.fromkeys(keys, value)`, in which Python would share the value"""
 
 
 @record

@@ -85,6 +85,11 @@ class ParallelAssignment(Node):
 
 
 @record
+class StarredAssignment(ParallelAssignment):
+    """`first, *rest = log`: one target is `Starred`, and there is one value"""
+
+
+@record
 class ChainedAssignment(Node):
     """`a = b = 0`"""
 
@@ -380,7 +385,7 @@ Fairness = Literal["", "fair", "strong fair"]
 
 @record
 class Parameter(Node):
-    """A parameter of a message, record, function or helper, with an optional type. A field may have a default."""
+    """A parameter of a message, record, function or helper, with an optional type and an optional default."""
 
     name: Identifier
     type: Type | None

@@ -61,7 +61,7 @@ GROUPS = (
     ("a variable, timer, action or handler", MEMBER_STARTS, MEMBER_STARTS | {"CLOCK", "DURABLE", "GHOST", "DEF"}
      | {"FAIR", "STRONG", "IF"}),
     ("a step", frozenset({"LINE_TEXT"}), frozenset({"LINE_TEXT"})),
-    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR", "DEL", "LPAR", "MATCH"}),
+    ("a statement", STATEMENT_STARTS, STATEMENT_STARTS | {"VAR", "DEL", "LPAR", "MATCH", "STAR"}),
     ("a type", TYPE_STARTS | {"NAME"}, TYPE_STARTS | OPERAND_STARTS | {"DICT", "TUPLE"}),
     ("an expression", frozenset({"NUMBER", "LBRACE"}), OPERAND_STARTS),
     ("an operator", frozenset({"AND", "OR"}), OPERATORS),

@@ -136,12 +136,8 @@ _FORMS = (
         "the message declares its type", "write `on Vote(yes):`",
     ),
     _form(
-        rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *$", r"\w", "there is no fold",
+        rf".*\b{FOLD_NAMES.pattern}\((?:.*, *)?(?P<it>lambda) *(?:\w+ *)?$", r"[\w,]", "there is no fold",
         "a function is not a value", FOLD, member=None,
-    ),
-    _form(
-        r".*\b(?P<it>sum)\(\(.* for .*\), *\w* *$", r".|\n", "`sum` takes no start value", "it has a second argument",
-        "add that value to the sum, as in `1 + sum(x for x in l)`", member=None,
     ),
     _form(
         r".*\b(?P<it>min|max|all|any|sorted)\(\(.* for .*\), *\w* *$", r".|\n",
@@ -178,12 +174,12 @@ _FORMS = (
         "separate from the number", "write `1%` or `0.01`",
     ),
     _form(
-        r".*[({,] *(?P<it>)$", r"\*\*", "`**` cannot unpack a map", "not supported",
-        "join two maps with `m | {k: v}`, or name each argument", member=None,
+        r".*[({,] *(?P<it>)$", r"\*\*", "`**` unpacks only into a map", "not supported here",
+        "join maps as in `{**m, k: v}`, or name each argument", member=None,
     ),
     _form(
-        r"\s+(?:\w+, *)+(?P<it>)$", r"\*\w", "a target takes no `*`", "not supported",
-        "write `first, rest = l[0], l[1:]`",
+        r".*\bfor \(?(?:\w+, *)*(?P<it>)$", r"\*\w", "the names of a `for` take no `*`", "not supported",
+        "bind one name, and then write `first, *rest = l`, or read `l[0]` and `l[1:]`", member=None,
     ),
     _form(
         r"\s*(?P<it>else )$", r"if\b", "write `elif` instead of `else if`", "`else` has no condition",
@@ -232,7 +228,7 @@ _FORMS = (
         "remove this word, or move the variable into the process",
     ),
     _form(
-        r".*[=(,] *(?P<it>lambda) *(?:\w+ *)?$", r"[\w,:(]", "`lambda` is allowed only as a `key`, with one parameter",
+        r".*[=(,] *(?P<it>lambda) *(?:\w+ *)?$", r"[\w,:(]", "`lambda` must be an argument, with one parameter",
         "a function is not a value", "write `sorted(l, key = lambda e: e.term)`, or declare `def f(x) = …` and call it",
         member=None,
     ),
@@ -310,11 +306,7 @@ _FORMS = (
         "write `invariant small: …`", member=False,
     ),
     _form(
-        r".*\.(?P<it>\w+)\((?:.*, ?)?\w+ ?$", r"=(?!=)", "a method takes no named arguments here", "in this call",
-        "pass the values by position, as in `m.get(k, 0)`", member=None,
-    ),
-    _form(
-        r".*\w\((\w+ ?= ?[^(),]+, ?)*(?P<it>\w+) ?$", r"=(?!=)", "only records and messages have named fields",
+        r".*\w\((\w+ ?= ?[^(),]+, ?)*(?P<it>\w+) ?$", r"=(?!=)", "this call takes no named arguments",
         "argument name", "pass the values in declaration order: `put(1, 2)`",
     ),
     _form(
@@ -363,7 +355,6 @@ _LISTED_VALUES = re.compile(
     r"(?P<values>[^=#,(\[{\s][^=#,(\[{]*(?:[(\[{][^=#,]*[)\]}][^=#,(\[{]*)?,[^=#]*[^=#\s,])\s*(?:#.*)?"
 )
 _CALLED = re.compile(r".*\.(?P<it>[A-Za-z_]\w*)")
-_REPLACED = re.compile(r".*\.(?P<it>_?replace)\((?:.*, *)?\w+ ?")
 _FILTERED = re.compile(r".*\b(?P<word>forall|exists)\b[^:]*\bin\b[^:]*\s(?P<it>if)\b[^:]*")
 _STATEMENT_WORD = re.compile(r"\s+(?:.*[=:(] ?)?(?P<it>\w+) *")
 _ALTERNATIVE = r" *\w+ ?(?:\([^()\n]*\)|\{[^{}\n]*\})? *"
@@ -391,8 +382,6 @@ def diagnose_foreign_form(text: str, at: int) -> Diagnostic | None:
     called = _CALLED.fullmatch(line)
     filtered = _FILTERED.fullmatch(line)
     listed = _LISTED_VALUES.fullmatch(text, start, text.find("\n", at))
-    if (replaced := _REPLACED.fullmatch(line)) and text[at] == "=":
-        return method_call(replaced["it"], Span(start + replaced.start("it"), start + replaced.end("it")))
     if listed and _has_outer_comma(listed["values"]):
         values = Span(*listed.span("values"))
         parentheses = Fix(values, f"({listed['values']})", "put it in parentheses")

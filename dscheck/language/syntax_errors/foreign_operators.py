@@ -14,6 +14,9 @@ OPERATORS = {
 }  # fmt: skip
 _ADVICE = {
     "xor": "write `(a) != (b)`; without the parentheses, comparisons would form a chain",
+    "<<": "write `a * 2 ** b`",
+    ">>": "write `a // 2 ** b`",
+    ":=": "assign the value before this statement, `k = n + 1`; in a comprehension, write `for k in [n + 1]`",
 }
 """What to write for the operators that have no single replacement."""
 WORDS = {
@@ -33,6 +36,7 @@ UNICODE = {
 INVISIBLE = {"\u00a0": "a no-break space", "\u2009": "a thin space", "\u202f": "a narrow space",
              "\u3000": "a wide space", "\u200b": "a zero-width space", "\ufeff": "a byte-order mark"}  # fmt: skip
 COMPOUND_ASSIGNMENT = re.compile(r"(?P<target>[A-Za-z_][\w.\[\]]*)[ \t]*(?P<sign>\+\+|--|/=)")
+_PYTHON_OPERATOR = re.compile(r"[\w)\]] *(<<|>>)|\(\w+ *(:=)")
 _ONE_OPERAND = re.compile(r"[ \t]*[\w.\[\]]+[ \t]*[,#\r\n]")
 _ASSIGNED = re.compile(r"[ \t]*[-+]?=(?!=)")
 QUOTED = re.compile('[“”„«»‘’](?P<inside>[^"\n“”„«»‘’]*)[“”„«»‘’]')
@@ -76,6 +80,7 @@ def diagnose_foreign_operator(text: str, at: int, *, in_schedule: bool = False) 
         or _primed(text, at)
         or _unicode(text, at)
         or _event_operator_on_booleans(text, at, in_schedule=in_schedule)
+        or _python_operator(text, at)
         or _word(text, at)
         or _operator(text, at)
     )
@@ -178,6 +183,18 @@ def _event_operator_on_booleans(text: str, at: int, *, in_schedule: bool) -> Dia
     return _foreign(
         text, "DS0104", span, _spaced(text, span, suggestion), f"write `{suggestion}` instead of `{operator}`", label
     )
+
+
+def _python_operator(text: str, at: int) -> Diagnostic | None:
+    """Diagnose a shift, or a `:=` inside parentheses. A `<<` that follows no operand begins a tuple of TLA+."""
+    start = max(text.rfind("\n", 0, at) + 1, at - NEARBY)
+    for match in _PYTHON_OPERATOR.finditer(text, start, at + NEARBY):
+        span = Span(*match.span(match.lastindex or 0))
+        if span.start <= at < span.end:
+            sign = text[span.start : span.end]
+            message = f"there is no operator `{sign}`"
+            return _foreign(text, "DS0104", span, "", message, "not an operator of the language", _ADVICE[sign])
+    return None
 
 
 def _word(text: str, at: int) -> Diagnostic | None:

@@ -135,6 +135,11 @@ def rejected(text: str, problem: RejectedError) -> Diagnostic:
         case "targets":
             advice = "write `a, b = x, y`, `a, b = pair` or `a += x, b += y`"
             return Diagnostic("DS0127", "several targets need `=` and a value for each", span, "", help=advice)
+        case "stars":
+            advice = (
+                "write `first, *rest = l`, with one `*` and one value; unpack a nested list in a statement of its own"
+            )
+            return Diagnostic("DS0127", "this target cannot take the remaining items", span, "", help=advice)
         case "unnamed":
             advice = "write `always eventually NAME: …` or `always reachable NAME: …`; checks refer to it by that name"
             return Diagnostic("DS0127", "a property needs a name", span, "the name must follow this", help=advice)

@@ -45,7 +45,7 @@ def infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Typ
     builtin = BUILTINS[node.function.name]
     if not _check_allowed_here(ctx, node, builtin):
         return Unknown()
-    if builtin.name == "next" and node.arguments and isinstance(node.arguments[0], syntax.Comprehension):
+    if builtin.name == "next" and node.arguments and isinstance(node.arguments[0], syntax.LazyGenerator):
         from dscheck.language.typechecking.first_match import infer_first_match
 
         return infer_first_match(ctx, node, node.arguments[0], expected)

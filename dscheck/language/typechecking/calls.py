@@ -8,10 +8,10 @@ from dscheck.base.source import Span
 from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
-from dscheck.language.checked import Expansion, RecordMeaning, Tables
+from dscheck.language.checked import Expansion, ProcessInfo, RecordMeaning, Tables
 from dscheck.language.findings import did_you_mean
 from dscheck.language.named_fields import has_named
-from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, located
+from dscheck.language.omitted_features import AS_CALLS, FOLD, FOLD_NAMES, PYTHON_FUNCTIONS, TIME_LEFT, located
 from dscheck.language.scopes import COMPOUND_CONSTANT, Context
 from dscheck.language.typechecking.declared_types import static_type
 from dscheck.language.typechecking.derived_forms import infer_named_fields
@@ -34,29 +34,11 @@ SYNONYMS = {
 }
 """Names that other languages use for our built-ins, for suggestions."""
 
-_PYTHON_FUNCTIONS = {
-    "map": "write `{}` for the empty map, or `{k: 0 for k in s}`; to apply a function, write `[f(x) for x in l]`",
-    "filter": "write `[x for x in l if f(x)]` for a list, or `{x for x in s if f(x)}` for a set",
-    "deque": "write `list(l)`; a list has the methods of a deque",
-    "sort": "write `sorted(l)`, which returns a new list",
-    "tuple": "write `(a, b)` for a tuple of a fixed length, or `list(l)`",
-}
-"""What to write for the functions of Python that have no counterpart."""
-
 _IN_FLIGHT = lazy_pattern(r"(?i:in_?(flight|transit)|undelivered|pending(_messages)?)")
 _COUNT_IN_FLIGHT = (
     "to limit the messages in flight, write `bound few: sent(M) - delivered(M) <= 2`; for other properties, count them "
     "in a `ghost var`, adding 1 for each recipient and subtracting 1 in the handler. Both still count a lost message"
 )
-
-
-def _replaced_fields(ctx: Context, node: syntax.Call) -> str:
-    """Return the assignments that do what `replace(e, term=1)` of Python's dataclasses does, or an empty string."""
-    if node.function.name not in ("replace", "evolve") or not node.arguments:
-        return ""
-    record, *changes = node.arguments
-    named = (one for one in changes if isinstance(one, syntax.NamedArgument))
-    return ", ".join(f"{ctx.text(record)}.{one.name.name} = {ctx.text(one.value)}" for one in named)
 
 
 def _infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
@@ -69,6 +51,10 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     """Resolve `f(a, b)` and return its type."""
     name = node.function.name
     known = ctx.declarations
+    if isinstance(node, syntax.LibraryCall):
+        from dscheck.language.typechecking.library_calls import infer_library_call
+
+        return infer_library_call(ctx, node, expected)
     if isinstance(node, syntax.BuiltinCall):
         return _infer_builtin(ctx, node, expected)
     if name in known.compound_constants:
@@ -101,14 +87,26 @@ def infer_call(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
         return _infer_builtin(ctx, node, expected)
     if not report_omitted_feature(ctx, node.function):
         # The advice to call `f` would mislead in `fold(f, 0, l)`.
-        infer_arguments(ctx, tuple(one for one in node.arguments if not _names_function(ctx, one)))
+        values = (one for one in node.arguments if not (_names_function(ctx, one) or _timer_named(ctx, one)))
+        infer_arguments(ctx, tuple(values))
         _report_unknown(ctx, node)
     return Unknown()
 
 
+def _timer_named(ctx: Context, node: syntax.Expression) -> str:
+    """Return the name of the timer in `t`, `t[i]` or `p.t`, or an empty string for any other expression."""
+    match syntax.timer_and_index(node)[0], ctx.process():
+        case syntax.Name(name), ProcessInfo(timers=timers) if name in timers and not ctx.own_variable(name):
+            return name
+        case syntax.Attribute(_, member), None:
+            owners = ctx.declarations.processes.values()
+            return member.name if any(member.name in owner.timers for owner in owners) else ""
+    return ""
+
+
 def _names_function(ctx: Context, node: syntax.Expression) -> bool:
     if not isinstance(node, syntax.Name):
-        return False
+        return isinstance(node, syntax.Lambda)
     return node.name in BUILTINS or node.name in ctx.declarations.functions or ctx.own_function(node.name) is not None
 
 
@@ -285,12 +283,13 @@ def _report_unknown(ctx: Context, node: syntax.Call) -> None:
             "a message": f"to send it, write `send {name}(…) to …`",
             "a constant": f"write `{name}` without parentheses, or `{name}[k]` for an entry",
         }.get(what, "")
-    elif changes := _replaced_fields(ctx, node):
-        advice = f"write `{changes}`; to keep the original, first copy it into a `var`"
-    elif name in _PYTHON_FUNCTIONS:
-        advice = _PYTHON_FUNCTIONS[name]
+    elif name in PYTHON_FUNCTIONS:
+        advice = PYTHON_FUNCTIONS[name]
     elif FOLD_NAMES.fullmatch(name):
         advice = FOLD
+    elif timers := [timer for one in node.arguments if (timer := _timer_named(ctx, one))]:
+        label, fix = did_you_mean(name, node.function.span, ["running"])
+        advice = "" if fix else f"only `running` takes a timer; {TIME_LEFT.format(timer=timers[0])}"
     else:
         name = SYNONYMS.get(name, name)
         own = [function for _, function in known.process_functions if ctx.own_function(function)]

@@ -6,7 +6,7 @@ from dscheck.language.checked import ProcessSetMeaning
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import ignores_order, literal_integer
 from dscheck.language.typechecking.comparisons import check_ordered, whole_enum
-from dscheck.language.typechecking.derived_forms import check_index, check_position
+from dscheck.language.typechecking.derived_forms import check_index, check_position, infer_as
 from dscheck.language.typechecking.expectations import (
     as_number,
     bind_all,
@@ -17,9 +17,11 @@ from dscheck.language.typechecking.expectations import (
     infer_unwrapped,
     refuse_order,
     report_wrong_type,
+    require_element_type,
     takes_hint,
 )
 from dscheck.language.typechecking.literal_widening import widen
+from dscheck.language.typechecking.sharing import mutable_parts
 from dscheck.language.typechecking.type_rules import fits, is_open, join, phrase, plain, process_within
 from dscheck.language.types import (
     Bool,
@@ -90,7 +92,12 @@ def infer_map(ctx: Context, node: syntax.MapOf | syntax.MapComprehension, expect
                 refuse_order(ctx, generator.binder.over, "the value of a repeated key")
     pairs = node.items if isinstance(node, syntax.MapOf) else ((node.key, node.value),)
     keys = _common_type(ctx, tuple(item for item, _ in pairs), key)
-    return Map(check_comparable(ctx, node, keys), _common_type(ctx, tuple(item for _, item in pairs), value))
+    values = _common_type(ctx, tuple(item for _, item in pairs), value)
+    if isinstance(node, syntax.FromKeys) and node.value != syntax.Name("none") and mutable_parts(values):
+        message = "in Python, the values of this map would all be one object"
+        advice = f"for separate objects, write `{{k: {ctx.text(node.value)} for k in {ctx.text(node.binder.over)}}}`"
+        ctx.findings.error("DS0443", message, node.span, "a change of one would change all", advice=advice)
+    return Map(check_comparable(ctx, node, keys), values)
 
 
 def _bind_generators(ctx: Context, generators: tuple[syntax.Generator, ...]) -> Context:
@@ -136,6 +143,9 @@ def infer_comprehension(ctx: Context, node: syntax.Comprehension, expected: Type
     if node.kind == "list":
         _count_repetitions(ctx, generators)
     inner = _bind_generators(ctx, generators)
+    if isinstance(node, syntax.LazyList | syntax.Tuples):
+        for generator in generators:
+            require_element_type(ctx, generator.binder.over)
     wanted = _plain(expected)
     if node.kind == "set":
         hint = wanted.element if isinstance(wanted, Set) else None
@@ -188,6 +198,9 @@ def infer_index(ctx: Context, node: syntax.Index) -> Type:
     """The type of `m[key]`, `list[position]` or the process ID `Node[0]`."""
     base = infer_unwrapped(ctx, node.base)
     match base:
+        case Record(name) if field := _field_at(ctx, node, name):
+            ctx.infer(node.index)
+            return infer_as(ctx, node, syntax.Attribute(node.base, field, span=node.span))
         case _ if isinstance(node, syntax.Unpacked):
             return _unpacked_item(ctx, node, base)
         case Tuple(items):
@@ -204,6 +217,17 @@ def infer_index(ctx: Context, node: syntax.Index) -> Type:
             return entry_type(ctx, node, base)
 
 
+def _field_at(ctx: Context, node: syntax.Index, record: str) -> syntax.Identifier | None:
+    """Return the field that `r[0]` or a name of `a, b = r` reads, as in a named tuple, or None if there is none."""
+    fields = ctx.declarations.records[record].fields
+    position = literal_integer(node.index)
+    if position is None or not -len(fields) <= position < len(fields):
+        return None
+    if isinstance(node, syntax.Unpacked) and node.size != len(fields):
+        return None
+    return syntax.Identifier(fields[position].name.name, span=node.span)
+
+
 def _unpacked_item(ctx: Context, node: syntax.Unpacked, whole: Type) -> Type:
     if isinstance(whole, Tuple) and len(whole.items) == node.size:
         return _tuple_item(ctx, node, whole.items)
@@ -211,7 +235,7 @@ def _unpacked_item(ctx: Context, node: syntax.Unpacked, whole: Type) -> Type:
     if isinstance(whole, Tuple):
         advice = "write one name for each item, and `_` for those that you do not need"
     elif isinstance(whole, Record):
-        advice = "bind one name, and read the fields of the record: `r.a`"
+        advice = "write one name for each field, or bind one name and read the fields of the record: `r.a`"
     report_wrong_type(ctx, "DS0341", f"a tuple of {node.size} items is needed here", node.base, whole, advice)
     return Unknown()
 

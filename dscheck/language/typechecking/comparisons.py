@@ -59,6 +59,10 @@ def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
     """The type of `a < b <= c`, which is bool."""
     _note_agreement(ctx, node)
     operand_types = [check_comparable(ctx, operand, _operand(ctx, operand)) for operand in node.operands]
+    if node.operators in (("<",), ("<=",), (">",), (">=",)) and _are_ordered_lists(ctx, operand_types):
+        from dscheck.language.typechecking.sequences import infer_list_order
+
+        return infer_list_order(ctx, node)
     widest: Type | None = operand_types[0]
     for operand_type in operand_types[1:]:
         widest = None if widest is None else join(widest, operand_type, ctx.declarations.ordered)
@@ -78,6 +82,14 @@ def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
         else:
             _check_order(ctx, node, position, left, right)
     return Bool()
+
+
+def _are_ordered_lists(ctx: Context, operands: list[Type]) -> bool:
+    """Return whether two types are lists whose elements `<` can compare."""
+    left, right = map(plain, operands)
+    if not (isinstance(left, List) and isinstance(right, List) and comparable(left, right, ctx.declarations.ordered)):
+        return False
+    return all(has_order(side.element, ctx.declarations.ordered_types) for side in (left, right))
 
 
 def infer_shape_test(ctx: Context, node: syntax.PatternTest, shape: str | int) -> Type:

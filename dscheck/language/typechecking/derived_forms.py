@@ -163,14 +163,11 @@ def infer_with_default(
 
 def refuse_named_argument(ctx: Context, node: syntax.NamedArgument, remedy: str = "") -> Type:
     """Report a named argument in a call that does not take it."""
-    advice = "only records and messages have named fields, and only `sorted`, `min` and `max` have options"
-    if node.name.name == "start":
-        remedy = remedy or "a sum has no start value; add that value to it, as in `1 + sum(l)`"
+    advice = "pass the values by position; only records, messages and the spec's own functions take any by name"
     ctx.findings.error(
         "DS0309",
         f"this call has no named argument `{node.name.name}`",
         node.name.span,
-        "" if remedy else "pass arguments by position",
         advice=remedy or advice,
     )
     return Unknown()

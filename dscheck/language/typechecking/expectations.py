@@ -205,6 +205,13 @@ def check_iterable(ctx: Context, node: syntax.Expression) -> Type:
     return element
 
 
+def require_element_type(ctx: Context, collection: syntax.Expression) -> None:
+    """Report a typed collection, such as `[]`, of which nothing says what its elements would be."""
+    if ctx.tables.type_of[id(collection)] == Empty():
+        message = f"`{ctx.text(collection)}` has no type of elements"
+        ctx.findings.error("DS0310", message, collection.span, advice="declare the type of this collection")
+
+
 def bind_all(
     ctx: Context,
     binders: tuple[syntax.Binder, ...],

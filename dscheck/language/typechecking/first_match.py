@@ -1,4 +1,4 @@
-"""The typing rule for Python's `next((e for x in l if c), default)`, a derived form.
+"""The typing rule for Python's `next((e for x in l if c), default)`, a derived form. It may lack the default.
 
 `[e for x in l if c][0]` would also evaluate `e` and `c` after the first match, where they may fail. `any` stops
 there, so the expansion counts the positions up to which nothing matches:
@@ -13,49 +13,50 @@ from dscheck.language import syntax
 from dscheck.language.checked import ProcessSetMeaning
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied
-from dscheck.language.typechecking.expectations import check_iterable, refuse_order
+from dscheck.language.typechecking.expectations import check_iterable, refuse_order, require_element_type
 from dscheck.language.typechecking.templates import Template, Use
 from dscheck.language.typechecking.type_rules import plain
-from dscheck.language.types import Empty, List, Type, Unknown
+from dscheck.language.types import List, Type, Unknown
 
 _Generators = tuple[syntax.Generator, ...]
 
 
-def infer_first_match(ctx: Context, node: syntax.Call, generator: syntax.Comprehension, expected: Type | None) -> Type:
+def infer_first_match(ctx: Context, node: syntax.Call, generator: syntax.LazyGenerator, expected: Type | None) -> Type:
     """The type of a call of `next` whose first argument is `generator`."""
-    if not isinstance(generator, syntax.LazyGenerator):
-        advice = "write `next((e for x in l if c), default)`, or `[e for x in l if c][0]` if there must be a match"
-        ctx.findings.error("DS0309", "`next` needs a generator and a default", node.span, advice=advice)
-        return Unknown()
     generators = syntax.generators_of(generator)
     if not _has_order(ctx, generators):
         return Unknown()
     form = Template(ctx, node)
     items = form.let("items", _as_list(form, generators[0].binder.over))
-    default = node.arguments[1]
-    if not isinstance(default, syntax.Name | syntax.Number):  # Python evaluates it even if there is a match.
+    default = node.arguments[1] if len(node.arguments) > 1 else None
+    if not isinstance(default, syntax.Name | syntax.Number | None):  # Python evaluates it even if there is a match.
         default = form.let("default", default)()
     skipped = form.let("skipped", _skipped(form, items, generators))
     first = _first(form, generator.element, generators, form.at(items, skipped()))
-    is_found = form.compared(skipped(), "<", form.length(items))
-    result = form.infer(syntax.IfElse(first, is_found, default, span=node.span), expected)
+    if default is not None:
+        first = syntax.IfElse(first, form.compared(skipped(), "<", form.length(items)), default, span=node.span)
+    result = form.infer(first, expected)
     ctx.tables.type_of[id(generator)] = List(plain(result))
     return result
 
 
+def has_fixed_order(ctx: Context, collection: syntax.Expression) -> bool:
+    """Return whether a typed collection is a list, a range or an ordered process set."""
+    meaning = ctx.tables.name.get(id(collection))
+    is_numbered = isinstance(meaning, ProcessSetMeaning) and meaning.process in ctx.declarations.ordered
+    is_list = type(plain(ctx.tables.type_of[id(collection)])) is List
+    return is_numbered or is_list or isinstance(collection, syntax.Interval)
+
+
 def _has_order(ctx: Context, generators: _Generators) -> bool:
-    """Return whether each collection is a list, a range or an ordered process set, and report an error if not."""
+    """Return whether each collection has a fixed order, and report an error if not."""
     for generator in generators:
         over = generator.binder.over
         element = check_iterable(ctx, over)
-        if ctx.tables.type_of[id(over)] == Empty():
-            advice = "declare the type of this collection"
-            ctx.findings.error("DS0310", f"`{ctx.text(over)}` has no type of elements", over.span, advice=advice)
+        require_element_type(ctx, over)
         if element == Unknown():
             return False
-        meaning = ctx.tables.name.get(id(over))
-        is_numbered = isinstance(meaning, ProcessSetMeaning) and meaning.process in ctx.declarations.ordered
-        if not (is_numbered or isinstance(over, syntax.Interval) or type(plain(ctx.tables.type_of[id(over)])) is List):
+        if not has_fixed_order(ctx, over):
             refuse_order(ctx, over, "`next`")
             return False
         ctx = ctx.bind(generator.binder.name, element, "a bound variable")

@@ -8,8 +8,9 @@ from dataclasses import replace
 from dscheck.base.diagnostics import Fix, Label
 from dscheck.language import syntax
 from dscheck.language.builtins import METHODS
+from dscheck.language.call_arguments import in_parameter_order
 from dscheck.language.checked import ProcessInfo
-from dscheck.language.omitted_features import method_call
+from dscheck.language.omitted_features import PYTHON_MODULES, method_call
 from dscheck.language.qualified_names import qualified
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.calls import check_count, expand
@@ -20,7 +21,7 @@ from dscheck.language.types import Empty, Id, List, Map, Record, Set, Type, Unkn
 def infer_member_call(ctx: Context, node: syntax.MemberCall, expected: Type | None) -> Type:
     """Resolve `p.f(a)` and return its type."""
     base, name = node.member.base, node.member.name
-    is_module = base in (syntax.Name("random"), syntax.Name("math")) and ctx.text(base) not in dict(ctx.visible())
+    is_module = isinstance(base, syntax.Name) and base.name in PYTHON_MODULES and base.name not in dict(ctx.visible())
     owner = None if is_module else infer_unwrapped(ctx, base)
     is_collection = isinstance(owner, Set | Map | List | Empty)
     if (
@@ -45,16 +46,18 @@ def infer_member_call(ctx: Context, node: syntax.MemberCall, expected: Type | No
     if not ctx.scope.sees_everything:
         _report_outside_property(ctx, node)
         return Unknown()
+    given = in_parameter_order(name, node.arguments, function, ctx.findings)
     names = [parameter.name.name for parameter in function.parameters]
-    if not check_count(ctx, name, len(node.arguments), names, function.name.span):
+    if given is None or not check_count(ctx, name, len(given), names, function.name.span):
         return Unknown()
     if key not in known.qualified_functions:
         known.qualified_functions[key] = _qualified(ctx, known.processes[owner.process], function)
-    arguments = (base, *node.arguments)
+    # If the node is typed again, the copies of the defaults in its first expansion must get their types.
+    core = ctx.tables.core.setdefault(id(node), syntax.Call(name, (base, *given), span=node.span))
+    arguments = core.arguments if isinstance(core, syntax.Call) and core.function is name else (base, *given)
     expansion = expand(ctx, known.qualified_functions[key], name, arguments, expected)
     if expansion is None:
         return Unknown()
-    core = ctx.tables.core.setdefault(id(node), syntax.Call(name, arguments, span=node.span))
     ctx.tables.call[id(node)] = ctx.tables.call[id(core)] = expansion
     ctx.tables.type_of[id(core)] = expansion.tables.type_of.get(id(expansion.declaration.body), Unknown())
     return ctx.tables.type_of[id(core)]

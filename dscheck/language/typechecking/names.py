@@ -16,6 +16,7 @@ from dscheck.language.checked import (
     WordMeaning,
 )
 from dscheck.language.findings import did_you_mean
+from dscheck.language.omitted_features import TIME_LEFT
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.derived_forms import infer_alias_values
@@ -222,8 +223,10 @@ def _report_unknown(ctx: Context, node: syntax.Name, expected: Type | None) -> N
     timer = None if process is None else process.timers.get(name)
     if name in known.named or timer is not None:
         what, span = ("a timer", timer.name.span) if timer is not None else known.named[name]
+        is_test = expected == Bool()
         advice = {
-            "a timer": f"test whether it is running: `running({name})`",
+            "a timer": f"test whether it is running: `running({name})`"
+            + ("" if is_test else f"; {TIME_LEFT.format(timer=name)}"),
             "a function": f"call it: `{name}(…)`",
             "a record": f"build one: `{name}(…)`",
             "a type": "only an alias of a range, an enum, a record or a process set can be used as a set",
@@ -236,7 +239,7 @@ def _report_unknown(ctx: Context, node: syntax.Name, expected: Type | None) -> N
             f"this is {what}",
             related=(Label(span, "declared here"),),
             advice=advice,
-            fix=None if timer is None else Fix(node.span, f"running({name})", "use `running`"),
+            fix=Fix(node.span, f"running({name})", "use `running`") if timer is not None and is_test else None,
         )
         return
     owner = next((process for process in known.processes.values() if name in process.variables), None)

@@ -365,7 +365,7 @@ def _report_arithmetic(
         case Set(), Set() if operator == "*":
             advice = f"for the intersection, write `{ctx.text(left)} & {ctx.text(right)}`"
         case _ if operator == "&":
-            advice = "`&` intersects two sets; for Booleans, write `and`"
+            advice = "`&` intersects two sets; for Booleans, write `and`, and for the lowest bit, `n % 2`"
         case _:
             advice = "`+` takes two ints, sets, lists or maps, and `-` two ints or sets; `*`, `/` and `%` take two ints"
     ctx.findings.error(

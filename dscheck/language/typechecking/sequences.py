@@ -7,6 +7,7 @@ enumerate(l)    [(i, l[i]) for i in 0..len(l) - 1]
 reversed(s)     reversed(sorted(s)), given a set whose members have an order
 zip(k, l)       [(k[i], l[i]) for i in 0..len(k) - 1 if i < len(l)]
 [x] * n         [x for i in 1..n]
+k < l           exists i in 0..len(l) - 1: k[..i] == l[..i] and (i == len(k) or k[i] < l[i])
 """
 
 from functools import reduce
@@ -20,7 +21,7 @@ from dscheck.language.typechecking.expectations import check, infer_unwrapped, r
 from dscheck.language.typechecking.sharing import mutable_parts
 from dscheck.language.typechecking.templates import Template, Use
 from dscheck.language.typechecking.type_rules import has_order, plain
-from dscheck.language.types import Int, List, Map, Nothing, Optional, Set, Tuple, Type, Unknown, Unordered
+from dscheck.language.types import Bool, Int, List, Map, Nothing, Optional, Record, Set, Tuple, Type, Unknown, Unordered
 
 
 def infer_clamped_slice(ctx: Context, node: syntax.ClampedSlice) -> Type:
@@ -122,12 +123,18 @@ def infer_repetition(ctx: Context, node: syntax.Binary, expected: Type | None) -
 def refuse_outside_call(ctx: Context, node: syntax.Starred | syntax.LazyGenerator) -> Type:
     """Report a generator outside `next`, or a `*` that `shorthands.stars` has left. It may only lack a tuple's size."""
     if isinstance(node, syntax.LazyGenerator):
-        message = "only `next` takes a generator and another positional argument"
-        ctx.findings.error("DS0124", message, node.span, advice="build a list first: `[e for x in l]`")
+        message = "only `next` and `sum` take a generator and another positional argument"
+        advice = (
+            "build a list first: `[e for x in l]`; write `max((x for x in l), default = 0)` for an empty collection, "
+            "or `max(0, max(x for x in l))` for a further value"
+        )
+        ctx.findings.error("DS0124", message, node.span, advice=advice)
         return Unknown()
     actual = infer_unwrapped(ctx, node.value)
     if isinstance(actual, Tuple):
         ctx.usage.receivers[node.span] = str(len(actual.items))
+    elif isinstance(actual, Record):
+        ctx.usage.receivers[node.span] = str(len(ctx.types.records[actual.name]))
     advice = "pass each item, as in `f(l[0], l[1])`; a list, a set, `min`, `max`, `union` and `difference` take any `*`"
     report_wrong_type(ctx, "DS0341", "the number of items after this `*` is not known", node.value, actual, advice)
     return Unknown()
@@ -142,6 +149,12 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
     if name == "range":
         return _range(ctx, form, node.arguments, expected)
     operands = node.arguments[:1] if name == "enumerate" else node.arguments
+    strict = None
+    match name, operands:
+        case "zip", (*lists, syntax.NamedArgument(syntax.Identifier("strict"), strict)) if len(lists) > 1:
+            operands = tuple(lists)
+            if check(ctx, strict, Bool()) == Unknown():
+                return Unknown()
     if name == "reversed":
         operands = (_ascending(ctx, form, *operands),)
     if not all(_is_sequence(ctx, operand, name) for operand in operands):
@@ -151,6 +164,8 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
     first, *others = (form.let(f"items_{at}_", operand) for at, operand in enumerate(operands))
     if name == "reversed":
         return form.infer(_every(form, first, -1))
+    if strict is not None:
+        _require_equal_lengths(form, strict, first, others)
     binder, index = form.each_position(first)
     elements = [form.at(items, index()) for items in (first, *others)]
     if name == "enumerate":
@@ -158,6 +173,35 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
     tests = [form.compared(index(), "<", form.length(items)) for items in others]
     is_in_all = reduce(lambda one, other: form.binary(one, "and", other), tests) if tests else None
     return form.infer(form.listed(syntax.TupleOf(tuple(elements), span=node.span), binder, is_in_all))
+
+
+def _require_equal_lengths(form: Template, strict: syntax.Expression, first: Use, others: list[Use]) -> None:
+    """Let the expansion fail if `strict` is true and the lengths differ, by looking up one length under another."""
+    for at, items in enumerate(others):
+        same = syntax.MapOf(((form.length(first), syntax.Number(0)),), span=form.span)
+        lookup = syntax.Index(same, form.length(items), span=form.span)
+        form.let(f"strict_{at}_", syntax.IfElse(lookup, copied(strict) if at else strict, syntax.Number(0)))
+
+
+def infer_list_order(ctx: Context, node: syntax.Comparison) -> Type:
+    """The type of `a < b` for two lists. The first elements that differ decide, and a proper prefix is less."""
+    form = Template(ctx, node)
+    [sign] = node.operators
+    left, right = form.let("left", node.operands[0]), form.let("right", node.operands[1])
+    less, greater = (left, right) if sign[0] == "<" else (right, left)
+    binder, index = form.each_position(greater)
+    prefixes = [syntax.Slice(items(), None, index(), span=node.span) for items in (less, greater)]
+    has_ended = form.compared(index(), "==", form.length(less))
+    tests = (
+        form.compared(index(), "<=", form.length(less)),
+        form.compared(prefixes[0], "==", prefixes[1]),
+        form.binary(has_ended, "or", form.compared(form.at(less, index()), "<", form.at(greater, index()))),
+    )
+    decides = reduce(lambda one, other: form.binary(one, "and", other), tests)
+    result: syntax.Expression = syntax.Quantifier("exists", (binder,), decides, span=node.span)
+    if sign.endswith("="):
+        result = form.binary(form.compared(left(), "==", right()), "or", result)
+    return form.infer(result)
 
 
 def _ascending(ctx: Context, form: Template, operand: syntax.Expression) -> syntax.Expression:

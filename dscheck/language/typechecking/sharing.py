@@ -80,6 +80,11 @@ def shares_of(node: syntax.Expression, tables: Tables, bound: Bindings) -> Itera
         case syntax.IfElse(then, _, otherwise) | syntax.Binary("or", then, otherwise):
             yield from shares_of(then, tables, bound)
             yield from shares_of(otherwise, tables, bound)
+        case syntax.LibraryCall(syntax.Identifier("deepcopy")):
+            pass
+        case syntax.LibraryCall(syntax.Identifier("replace"), (original, *_)):
+            yield from shallow_copy(original, tables, bound)
+            yield from nested(share for value in _operands(node)[1:] for share in shares_of(value, tables, bound))
         case syntax.Call(_, arguments) if isinstance(called, Expansion):
             yield from _returned(called, [frozenset(shares_of(one, tables, bound)) for one in arguments])
         case syntax.MemberCall(syntax.Attribute(base, syntax.Identifier("keys" | "values" | "items"))):
@@ -89,9 +94,9 @@ def shares_of(node: syntax.Expression, tables: Tables, bound: Bindings) -> Itera
         ):
             yield from entries_of(base, tables, bound)
             yield from (share for other in others for share in shares_of(other, tables, bound))
-        case syntax.Call(syntax.Identifier("next"), (matches, default)):
+        case syntax.Call(syntax.Identifier("next"), (matches, *others)):
             yield from entries_of(matches, tables, bound)
-            yield from shares_of(default, tables, bound)
+            yield from (share for other in others for share in shares_of(other, tables, bound))
         case syntax.Call(syntax.Identifier("min" | "max")):
             for operand in _operands(node):
                 is_candidate = tables.type_of.get(id(operand)) == tables.type_of[id(node)]

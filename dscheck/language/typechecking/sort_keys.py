@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from dscheck.language import syntax
-from dscheck.language.builtins import BUILTINS
+from dscheck.language.builtins import BUILTINS, METHODS
 from dscheck.language.syntax.traversal import substituted, walk
 from dscheck.language.types import Tuple
 
@@ -31,9 +31,11 @@ def with_lambdas_as_keys(spec: syntax.Spec) -> syntax.Spec:
             ):
                 call = syntax.Call(syntax.Identifier(name, span=span), (syntax.Name(parameter),), span=span)
                 return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), call, span=span))
-            case syntax.NamedArgument(syntax.Identifier("key"), syntax.Attribute(_, syntax.Identifier("get")) as get):
-                lookup = syntax.MemberCall(get, (syntax.Name(parameter),), span=get.span)
-                return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), lookup, span=get.span))
+            case syntax.NamedArgument(syntax.Identifier("key"), syntax.Attribute() as method) if (
+                method.name.name in METHODS
+            ):
+                lookup = syntax.MemberCall(method, (syntax.Name(parameter),), span=method.span)
+                return replace(argument, value=syntax.Lambda(syntax.Identifier(parameter), lookup, span=method.span))
         return substituted(argument, convert)
 
     def convert(node: object) -> object | None:

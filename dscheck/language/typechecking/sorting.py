@@ -1,8 +1,8 @@
 """Typing rules for `sorted`, and for `min` and `max` with a key. All three are derived forms.
 
 Each lists its elements and their keys once. `sorted` then places an element by the number of those that precede it,
-which is a stable sort. A collection without an order cannot break ties, so there `sorted` takes no key, and `min` and
-`max` become a choice among all best elements.
+which is a stable sort. A collection without an order cannot break ties, so there `sorted` takes only a key that has
+all parts of the element, and `min` and `max` become a choice among all best elements.
 
 The keys of a map ascend, but in Python the first inserted key wins a tie. As far as `insertion_order` knows that order,
 it decides here too: each element gets a *rank*, which is compared after its key. Among the other keys, a call with a
@@ -23,17 +23,23 @@ from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.comparisons import check_ordered
 from dscheck.language.typechecking.derived_forms import infer_as, refuse_named_argument
-from dscheck.language.typechecking.expectations import as_number, check_condition, check_iterable, unwrapped
+from dscheck.language.typechecking.expectations import (
+    as_number,
+    check_condition,
+    check_iterable,
+    require_element_type,
+    unwrapped,
+)
 from dscheck.language.typechecking.insertion_order import InsertionOrder, insertion_order, map_listed_by, value_of_local
 from dscheck.language.typechecking.sort_keys import KEY
 from dscheck.language.typechecking.type_rules import element_of, has_order, parts_of, phrase, plain, process_within
 from dscheck.language.types import (
     Bool,
     Difference,
-    Empty,
     Int,
     List,
     Map,
+    Record,
     Time,
     Tuple,
     Type,
@@ -60,7 +66,7 @@ def infer_sorted(ctx: Context, node: syntax.Call) -> Type:
         check_condition(ctx, options["reverse"])
     if not form.is_valid():
         return Unknown()
-    if "key" in options and (unordered := form.source_without_order()):
+    if "key" in options and not form.tells_elements_apart and (unordered := form.source_without_order()):
         advice = (
             "drop `key` and sort what decides: `sorted([f(x) for x in s])`, or records that are declared `ordered`; "
             "to take one best element, write `let best = min(s, key = …)` in a body"
@@ -96,7 +102,7 @@ def infer_best(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
     unordered = form.source_without_order()
     if unordered is None and ctx.choosing is node and any(map(_is_python, walk(node.arguments))):
         unordered = form.map_without_order()
-    if unordered is None:
+    if unordered is None or (form.tells_elements_apart and ctx.choosing is not node):
         form.warn_about_ties()
         return infer_as(ctx, node, form.first_best(options.get("default")), expected)
     if ctx.choosing is not node:
@@ -121,7 +127,7 @@ def infer_key(ctx: Context, node: syntax.SortKey) -> Type:
 
 def refuse_lambda(ctx: Context, node: syntax.Lambda) -> Type:
     """Report a `lambda` that is not a key."""
-    message = "`lambda` is allowed only as the `key` of `sorted`, `min` and `max`"
+    message = "`lambda` is allowed only as the `key` of `sorted`, `min` and `max`, and in `map` and `filter`"
     advice = "declare `def f(x) = …`, and call it"
     ctx.findings.error("DS0309", message, node.span, "a function is not a value", advice=advice)
     return Unknown()
@@ -172,11 +178,20 @@ def _how_to_explore_ties(ctx: Context, name: str, mapping: str) -> str:
     return f"to explore every tie, write {statement} as a statement of its own"
 
 
-def _tells_elements_apart(key: syntax.Lambda) -> bool:
-    """Return whether a key contains the element itself, as `lambda k: (tally[k], -k)` does."""
-    element = syntax.Name(key.name.name)
-    parts = key.body.items if isinstance(key.body, syntax.TupleOf) else (key.body,)
-    return element in parts or syntax.Unary("-", element) in parts
+def _determines(ctx: Context, known: Collection[syntax.Expression], value: syntax.Expression, a_type: Type) -> bool:
+    """Return whether the `known` expressions include a value, or else each of its fields or items."""
+    if value in known or syntax.Unary("-", value) in known:
+        return True
+    parts: list[syntax.Expression]
+    match plain(a_type):
+        case Record(name):
+            fields = ctx.declarations.records[name].fields
+            parts, types = [syntax.Attribute(value, field.name) for field in fields], ctx.types.records[name]
+        case Tuple(types):
+            parts = [syntax.Index(value, syntax.Number(at)) for at in range(len(types))]
+        case _:
+            return False
+    return all(_determines(ctx, known, *part) for part in zip(parts, types, strict=True))
 
 
 class _Expansion:
@@ -201,14 +216,22 @@ class _Expansion:
             ctx.tables.in_any_order[id(self._source)] = self._source
         ctx.tables.count_repetitions(self._source)
         element = check_iterable(ctx, self._source)
-        if isinstance(ctx.tables.type_of[id(self._source)], Empty):
-            message = f"`{ctx.text(self._source)}` has no type of elements"
-            ctx.findings.error("DS0310", message, self._source.span, advice="declare the type of this collection")
+        require_element_type(ctx, self._source)
         if self._key is None:
             return _is_totally_ordered(ctx, self._call, self._source, plain(element))
         key = ctx.bind(self._key.name, element, "the parameter of the key").infer(self._key.body, KEY)
         key = Int() if plain(key) == Bool() else key
         return element != Unknown() and _is_totally_ordered(ctx, self._call, self._key.body, plain(key))
+
+    @property
+    def tells_elements_apart(self) -> bool:
+        """Whether only equal elements have equal keys, as with `lambda k: (tally[k], -k)`."""
+        if self._key is None:
+            return True
+        body = self._key.body
+        element = element_of(self._ctx.tables.type_of[id(self._source)]) or Unknown()
+        known = body.items if isinstance(body, syntax.TupleOf) else (body,)
+        return _determines(self._ctx, known, syntax.Name(self._key.name.name), element)
 
     def source_without_order(self) -> syntax.Expression | None:
         """Return the collection, or one that its comprehension ranges over, if that has no order."""
@@ -221,7 +244,7 @@ class _Expansion:
     def warn_about_ties(self) -> None:
         """Warn if the ascending order of the keys of a map may decide a tie."""
         mapping = self.map_without_order()
-        if mapping is None or self._key is None or _tells_elements_apart(self._key):
+        if mapping is None or self._key is None or self.tells_elements_apart:
             return
         name = self._call.function.name
         text = self._ctx.text(mapping)

@@ -36,9 +36,9 @@ class Template:
         binder = syntax.Binder(syntax.Identifier(name), collection, span=self.span)
         return binder, lambda: syntax.Name(name, span=collection.span)
 
-    def each_position(self, items: Use) -> tuple[syntax.Binder, Use]:
+    def each_position(self, items: Use, stem: str = "index") -> tuple[syntax.Binder, Use]:
         """Return a binder over the positions of a list, and the position."""
-        return self.each("index", syntax.Positions(syntax.Number(0), self.last_position(items), items()))
+        return self.each(stem, syntax.Positions(syntax.Number(0), self.last_position(items), items()))
 
     def length(self, items: Use) -> syntax.Expression:
         """Return the length of a list."""

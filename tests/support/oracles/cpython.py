@@ -5,6 +5,9 @@ only the inputs for which CPython raises an exception, and asserts that no body 
 """
 
 import ast
+import copy
+import itertools
+import operator
 import warnings
 from copy import deepcopy
 from functools import lru_cache, partial
@@ -21,6 +24,13 @@ from tests.support.oracles.agreement import system_of
 
 FAILS = "fails"
 TOO_LARGE = "too large"
+LIBRARY = {
+    **{name: value for module in (itertools, copy) for name, value in vars(module).items() if name[0] != "_"},
+    "itertools": itertools,
+    "copy": copy,
+    "itemgetter": operator.itemgetter,
+    "attrgetter": operator.attrgetter,
+}
 _EMPTY = {"n": 0, "r": 0, "b": False, "o": None, "l": [], "k": [], "s": set(), "m": {}, "t": (0, 0), "ts": [], "w": {}}
 _HEAD = "protocol Bodies\nprocess Node[2]:\n    var idle = True\nprocess Host:\n" + "".join(
     f"    var {name}: {declared} = {_EMPTY[name]}\n" for name, declared in VARIABLES.items()
@@ -53,7 +63,7 @@ def fixed_specs(text):
 
 def effect_in_cpython(body, values):
     """Return the variables after a body, or None if it is not Python or raises an exception."""
-    names = deepcopy(values)
+    names = LIBRARY | deepcopy(values)
     try:
         with warnings.catch_warnings(action="ignore"):
             exec(body, names)
@@ -76,13 +86,13 @@ def result_in_cpython(body, values):
     """Return the variables after a body, `FAILS` if some order of insertion raises an exception, or `TOO_LARGE`."""
     results = []
     for ordered in in_every_insertion_order(values):
-        names = {name: deepcopy(value) for name, value in ordered.items()}
+        names = LIBRARY | {name: deepcopy(value) for name, value in ordered.items()}
         names["check_ranges"] = partial(_check_ranges, names)
         try:
             exec(_compiled(body), names)
         except OverflowError:
             return TOO_LARGE
-        except LookupError, TypeError, ValueError, ZeroDivisionError:
+        except LookupError, StopIteration, TypeError, ValueError, ZeroDivisionError:
             return FAILS
         results.append({name: names[name] for name in VARIABLES})
     assert all(result == results[0] for result in results), f"accepted, but depends on the order:\n{body}\n{values}"

@@ -117,6 +117,12 @@ class Evaluator:
             case syntax.Call(syntax.Identifier("next"), (syntax.LazyGenerator(_, element) as generator, default)):
                 otherwise = self.value(default)
                 return next((scope.value(element) for scope in self.scopes(syntax.generators_of(generator))), otherwise)
+            case syntax.Call(syntax.Identifier("next"), (syntax.LazyGenerator(_, element) as generator,)):
+                for scope in self.scopes(syntax.generators_of(generator)):
+                    return scope.value(element)
+                raise Failure("absent")
+            case syntax.LibraryCall(function, arguments):
+                return self._call_library(function.name, arguments)
             case syntax.BuiltinCall(function, arguments):
                 return self._call_built_in(function.name, arguments)
             case syntax.Call(function, arguments):
@@ -131,6 +137,8 @@ class Evaluator:
                 return self.program.store(self.value(index), syntax.NamedType(name))
             case syntax.Index(base, index):
                 collection = self.required(base)
+                if isinstance(collection, Record):
+                    return collection.fields[self.value(index)]
                 return item(collection, self.index_into(collection, index))
             case syntax.Slice(base, low, high):
                 return self._slice(self.required(base), low, high)
@@ -348,6 +356,20 @@ class Evaluator:
             return Record(name, self.stored(ordered, fields))
         return self._call_built_in(name, arguments)
 
+    def _call_library(self, name, arguments):
+        if name == "deepcopy":
+            return self.value(*arguments)
+        if name == "replace":
+            original = self.required(arguments[0])
+            fields = self.program.records[original.name].fields
+            values = dict(zip((one.name.name for one in fields), original.fields, strict=True))
+            values |= {field: self.value(node) for field, node in _options(arguments).items()}
+            return Record(original.name, tuple(self.program.store(values[one.name.name], one.type) for one in fields))
+        values = list(map(self.required, arguments))
+        is_list = isinstance(values[0], tuple) and not isinstance(values[0], Unordered)
+        has_order = is_list or isinstance(arguments[0], syntax.Interval)
+        return python_forms.library_function(name, values, has_order=has_order)
+
     def _call_built_in(self, name, arguments):
         if name in python_forms.FUNCTIONS:
             given = (one.value if isinstance(one, syntax.NamedArgument) else one for one in arguments)
@@ -443,7 +465,10 @@ class Evaluator:
 
     def _function(self, function, arguments, pid=None):
         names = {}
-        for parameter, argument in zip(function.parameters, arguments, strict=True):
+        named = _options(arguments)
+        given = arguments[: len(arguments) - len(named)]
+        given += tuple(named.get(one.name.name, one.default) for one in function.parameters[len(given) :])
+        for parameter, argument in zip(function.parameters, given, strict=True):
             value = self.program.store(self.value(argument), parameter.type)
             names[parameter.name.name] = Argument(value, argument, parameter.type, self)
         return replace(self, pid=pid, names=names).value(function.body)

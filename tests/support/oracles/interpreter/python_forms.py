@@ -1,5 +1,7 @@
 """Python's functions and methods, on the oracle's values."""
 
+import itertools
+
 from tests.support.oracles.interpreter.values import Failure, ProcessId, Unordered, elements, make_map, present
 
 FUNCTIONS = {"range", "reversed", "enumerate", "zip", "list", "set", "frozenset", "dict", "int", "all", "any"}
@@ -18,6 +20,10 @@ def function(name, values):
             return tuple(elements(items))[::-1]
         case "enumerate", _:
             return tuple(enumerate(*values))
+        case "zip", [*lists, bool(is_strict)]:
+            if is_strict and len(set(map(len, lists))) > 1:
+                raise Failure("absent")
+            return tuple(zip(*lists, strict=False))
         case "zip", _:
             return tuple(zip(*values, strict=False))
         case "list", [collection]:
@@ -31,6 +37,20 @@ def function(name, values):
         case "all" | "any", [collection]:
             return (all if name == "all" else any)(map(is_true, elements(collection)))
     return () if name == "list" else frozenset()
+
+
+def library_function(name, values, *, has_order):
+    """Evaluate a call that the front end has left to the type checker. `has_order` is about the first value."""
+    match name, values:
+        case "divmod", [_, 0]:
+            raise Failure("division")
+        case "divmod", _:
+            return divmod(*values)
+        case "pairwise", [items]:
+            return tuple(itertools.pairwise(elements(items)))
+        case _, [items, size] if has_order:
+            return tuple(getattr(itertools, name)(elements(items), size))
+    return Unordered(itertools.permutations(elements(values[0]), values[1]))
 
 
 def method(owner, name, arguments):
