@@ -191,6 +191,7 @@ def _after_unfinished_search(
     from dscheck.model_checking.verdicts.unfinished.advice import with_advice
 
     causes = None
+    may_shrink = True
     is_safety_proved = exploration is not None and bool(exploration.proof)
     if is_trial_due(check.options, end) and not (result.interrupted or is_safety_proved):
         trial = TrialRun(check, partial(_check_if_listable, needs_all=True))
@@ -205,9 +206,13 @@ def _after_unfinished_search(
         except KeyboardInterrupt as interrupt:
             return replace(result, interrupted=end_of(interrupt) is SearchEnd.INTERRUPTED)
         causes = trial.causes
+        may_shrink = trial.best is None and not trial.has_only_misleading_bounds
         if trial.best is not None:
             result = replace(result, trial=trial.best.as_trial())
-    return with_advice(result, check, end, lower_plan, causes)
+        elif trial.has_only_misleading_bounds:
+            note = "the smaller checks that finished in time would mislead; a longer `--timeout` tries looser bounds"
+            result = replace(result, notes=(*result.notes, note))
+    return with_advice(result, check, end, lower_plan, causes, may_shrink=may_shrink)
 
 
 def _check_if_listable(check: RunningCheck, *, needs_all: bool) -> tuple[Exploration, CheckResult]:

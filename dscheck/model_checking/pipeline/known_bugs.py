@@ -69,16 +69,14 @@ class KnownBugs:
         return None
 
     def left_out(self, bounds: Bounds, omitted: Sequence[str]) -> Iterator[str]:
-        """Yield a phrase for the bugs that the bounds hide, and one for those that they may hide."""
+        """Yield a phrase for the bugs that a finished search under the bounds does not have."""
         plans = [plan for plan in self.plans if expected_property(plan.expectation) not in omitted]
-        names: dict[Outcome, list[str]] = {outcome: [] for outcome in Outcome}
+        hidden = []
         for number, plan in enumerate(plans):
-            outcome = self._outcome(plan, bounds, self.seconds / (len(plans) - number))
-            names[outcome].append(f"check `{plan.name}`")
-        if hidden := names[Outcome.HOLDS]:
+            if self._outcome(plan, bounds, self.seconds / (len(plans) - number)) is Outcome.HOLDS:
+                hidden.append(f"check `{plan.name}`")
+        if hidden:
             yield f"the violation expected by {listed(hidden, _MAX_LISTED)}, so a pass does not confirm a repair"
-        if doubtful := names[Outcome.UNKNOWN]:
-            yield f"perhaps the violation expected by {listed(doubtful, _MAX_LISTED)}, which a short search missed"
 
     def _outcome(self, plan: Plan, bounds: Bounds, seconds: float) -> Outcome:
         for other, tried, outcome in self._known:

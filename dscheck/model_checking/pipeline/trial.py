@@ -8,6 +8,9 @@ same steps in the unchanged system. Any other violation is a *lead*.
 Bounds that let a search finish seldom admit large values, such as the 500 of `if amount >= 500`. So a few *probes* keep
 such values and bound nothing else. They need not finish, since they only look for a violation.
 
+Processes are removed only if no search with all of them finishes, since their number is usually what the user asks
+about. A check that is in doubt under its bounds is never proposed.
+
 The loosening starts from bounds that keep the `known_bugs`, if the check finishes under those.
 """
 
@@ -39,8 +42,9 @@ from dscheck.model_checking.verdicts.expectations import expected_property
 from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.model_checking.verdicts.unfinished.bounds import BoundedCheck, Bounds, bounded_check, combined
 from dscheck.model_checking.verdicts.unfinished.causes import Cause, Causes, causes_of, parts_at
-from dscheck.model_checking.verdicts.variant_runs import translated_runs
-from dscheck.results.verdict import CheckResult, Outcome, Statistics, Trial, TrialBound
+from dscheck.model_checking.verdicts.vacuity.unfalsifiable import unfalsifiable_cautions
+from dscheck.model_checking.verdicts.variant_runs import runs_with_same_steps
+from dscheck.results.verdict import PASSES, CheckResult, Outcome, Statistics, Trial, TrialBound
 
 Search = Callable[[RunningCheck], tuple[Exploration, CheckResult]]
 
@@ -62,6 +66,7 @@ _RESERVE = 0.1  # The part of the time in which the last search stops, and its r
 _SHARE_OF_A_SEARCH = 0.4  # of the remaining time, so that tighter bounds can be tried after a failure
 _SHARE_OF_A_PROBE = 0.2
 _SHARE_BEFORE_PROBES = 0.6
+_SHARE_OF_FEWER_PROCESSES = 0.4  # of the real time
 _MAX_SEARCHES = 20
 _STATES_PER_SECOND = 2_000_000  # Few searches are faster on one core.
 _MAX_LISTED = 3
@@ -74,7 +79,7 @@ def is_trial_due(options: CheckOptions, end: SearchEnd) -> bool:
 
 
 def trial_seconds(timeout: float | None) -> float:
-    """Return the CPU time that a trial may take. It gets as much again for known bugs."""
+    """Return the CPU time that a trial may take. It gets as much again for known bugs, and for fewer processes."""
     if timeout is None:
         return _MIN_SECONDS
     return min(max(_MIN_SECONDS, _SHARE_OF_TIMEOUT * timeout), _MAX_SHARE_OF_TIMEOUT * timeout)
@@ -114,9 +119,21 @@ class Attempt:
         return any(violation.kind in _DECISIVE_KINDS for violation in self.exploration.violations.values())
 
     @property
+    def has_artefact(self) -> bool:
+        """Whether lower constants have caused a violation of safety that the unchanged spec does not repeat."""
+        is_replayable = not self.bounds.has_fewer_processes
+        return self.bounds.has_other_constants and is_replayable and self.has_unsafe_run and self.violation is None
+
+    @property
+    def is_misleading(self) -> bool:
+        """Whether pasting its bounds would give a pass that is in doubt, or a violation that they have caused."""
+        is_in_doubt = not self.is_violated and any(warning.kind == "doubt" for warning in self.result.warnings)
+        return is_in_doubt or self.has_artefact
+
+    @property
     def idle_parts(self) -> list[str]:
         """The warnings about what never happens under its bounds, with their lines."""
-        warnings = [] if self.is_violated else [one for one in self.result.warnings if one.kind in {"doubt", "vacuity"}]
+        warnings = [] if self.is_violated else [one for one in self.result.warnings if one.kind == "vacuity"]
         return [warning.text + (f" (line {warning.line})" if warning.line else "") for warning in warnings]
 
     @property
@@ -158,6 +175,7 @@ class TrialRun:
     Attributes:
         causes: What makes the check large, once `run` has found that.
         best: The attempt to report: one that decides the check, or else the loosest that has finished.
+        has_only_misleading_bounds: Whether searches have finished, but none of them can be proposed.
     """
 
     def __init__(self, check: RunningCheck, search: Search) -> None:
@@ -169,12 +187,16 @@ class TrialRun:
         self._cpu = Deadline(seconds + self._bugs.seconds, counts_cpu_time=True)
         self._reserve = _RESERVE * seconds
         self._wall = Deadline(_MAX_REAL_SECONDS if timeout is None else _MAX_SHARE_OF_TIMEOUT * timeout)
+        self._wall_reserve = 0.0
         self._searches = 0
         self._has_tried_all_processes = False
         self._omits_liveness = False
+        self._keeps_constants = False
         self._finished_probe: Attempt | None = None
+        self._last_sound: Attempt | None = None  # The last `best` that was not misleading.
         self.causes: Causes | None = None
         self.best: Attempt | None = None
+        self.has_only_misleading_bounds = False
 
     def run(self) -> None:
         """Find the causes, and search under bounds.
@@ -186,21 +208,60 @@ class TrialRun:
         with suppress(LimitReached):
             with self._limited_to(self._seconds_left()):
                 self.causes = causes_of(check.checked, check.plan, check.system, lower_plan)
-            main, further = self.causes.main, self.causes.further
-            choices = [cause for cause in main if cause.probes]
-            share = _SHARE_BEFORE_PROBES if choices else 1
-            valid = self._start(main, _SHARE_OF_A_SEARCH if further else share)
-            if further and not valid and (valid := self._start((*main, *further), share)):
-                self.causes = Causes((*main, *further))
-            self._probe(choices)
-            self._loosen(valid, self._keep_known_bugs(valid))
+            self._try_bounds(self.causes)
+        if self.best is not None and self.best.is_misleading:
+            self.has_only_misleading_bounds = self._last_sound is None
+            self.best = self._last_sound
         self._prefer_probe()
         if self.best is not None and not self.best.is_violated:
             self.best = replace(self.best, hidden_bugs=tuple(self._bugs.left_out(self.best.bounds, self.best.omitted)))
 
-    def _keep_known_bugs(self, causes: Sequence[Cause]) -> list[int]:
-        """Return the tightest levels that keep the known bugs, as far as the check finishes under them."""
+    def _try_bounds(self, causes: Causes) -> None:
+        """Search with all processes, and with fewer only if that gives nothing to propose."""
+        sizes = [cause for cause in causes.main if cause.is_size]
+        others = [cause for cause in causes.main if not cause.is_size]
+        choices = [cause for cause in others if cause.probes]
+        first = [*others, *causes.limits] if sizes else others
+        share = _SHARE_BEFORE_PROBES if choices else 1
+        self._wall_reserve = _SHARE_OF_FEWER_PROCESSES * self._wall.left if sizes else 0.0
+        with suppress(LimitReached):
+            valid = self._start_with_either(first, [*others, *causes.limits, *causes.further], share)
+            self._probe(choices)
+            self._loosen(valid, self._keep_known_bugs(valid)[0])
+        if sizes and self._last_sound is None and self._finished_probe is None:
+            self._try_fewer_processes(sizes[0], first, causes.further)
+
+    def _try_fewer_processes(self, size: Cause, others: Sequence[Cause], further: Sequence[Cause]) -> None:
+        """Begin with the second least size, since much cannot happen among two. The least allows more rounds."""
+        self._wall_reserve = 0.0
+        self._searches = 0
+        self._cpu = Deadline(trial_seconds(self._check.limits.timeout) + self._bugs.seconds, counts_cpu_time=True)
+        if len(size.series) > 1:
+            causes = [replace(size, series=size.series[1:]), *others]
+            valid = self._start_with_either(causes, [*causes, *further], _SHARE_OF_A_SEARCH)
+            levels, keeps_all = self._keep_known_bugs(valid)
+            if keeps_all:
+                self._loosen(valid, levels)
+                if self._last_sound is not None:
+                    return
+        valid = self._start_with_either([size, *others], [size, *others, *further], 1)
+        self._loosen(valid, self._keep_known_bugs(valid)[0])
+
+    def _start_with_either(self, few: Sequence[Cause], more: Sequence[Cause], share: float) -> Sequence[Cause]:
+        """Like `_start`, with `more` causes if the `few` are not enough."""
+        if len(more) == len(few):
+            return self._start(few, share)
+        if valid := self._start(few, _SHARE_OF_A_SEARCH):
+            return valid
+        assert self.causes is not None
+        if valid := self._start(more, share):
+            self.causes = Causes((*self.causes.main, *self.causes.further), limits=self.causes.limits)
+        return valid
+
+    def _keep_known_bugs(self, causes: Sequence[Cause]) -> tuple[list[int], bool]:
+        """Return the tightest levels that keep the known bugs, as far as the check finishes, and whether it does."""
         levels = [0] * len(causes)
+        keeps_all = True
         for bug in self._bugs.plans:
             if not causes or self.best is None or self.best.violation is not None:
                 break
@@ -208,7 +269,8 @@ class TrialRun:
                 with suppress(SpecError):
                     if self._fits(causes, looser, _SHARE_OF_A_SEARCH):
                         levels = looser
-        return levels
+                keeps_all &= levels == looser
+        return levels, keeps_all
 
     def _outcome_of_bug(self, plan: Plan, bounds: Bounds, seconds: float) -> Outcome:
         """See `BugSearch`."""
@@ -231,9 +293,14 @@ class TrialRun:
             with suppress(SpecError):
                 attempt = self._attempt(bounds, _SHARE_OF_A_PROBE, is_counted=False)
                 if attempt is not None and attempt.violation is not None:
-                    self.best = attempt
-                elif attempt is not None and attempt.is_finished:
+                    self._adopt(attempt)
+                elif attempt is not None and attempt.is_finished and not attempt.is_misleading:
                     self._finished_probe = attempt
+
+    def _adopt(self, attempt: Attempt) -> None:
+        self.best = attempt
+        if not attempt.is_misleading:
+            self._last_sound = attempt
 
     def _prefer_probe(self) -> None:
         """Report a probe that has finished, if more of the spec runs in it than under the other bounds."""
@@ -243,6 +310,8 @@ class TrialRun:
 
     def _start(self, causes: Sequence[Cause], share: float) -> Sequence[Cause]:
         """Search under the tightest bounds. If that finishes, return the causes whose bounds the spec allows."""
+        if self._keeps_constants:
+            causes = [cause for cause in causes if not cause.series[0].has_other_constants]
         try:
             fits = self._fits(causes, [0] * len(causes), share)
         except SpecError:  # As when a scenario takes a value that is left out.
@@ -250,6 +319,9 @@ class TrialRun:
             fits = False
             with suppress(SpecError):
                 fits = self._fits(causes, [0] * len(causes), share)
+        if fits and self.best is not None and self.best.has_artefact:  # Some constant is more than a limit.
+            self._keeps_constants = True
+            return self._start(causes, share)
         return causes if fits else ()
 
     def _is_valid(self, bounds: Bounds) -> bool:
@@ -265,6 +337,9 @@ class TrialRun:
         growth: dict[tuple[int, ...], float] = {}  # The factor by which its last turn has multiplied the states.
         while turns and self.best is not None and self.best.violation is None:
             turn = turns.popleft()
+            if turns and causes[turn[0]].is_size and self.best.is_misleading:
+                turns.append(turn)  # More processes would leave no room for the rounds that may settle the doubt.
+                continue
             looser = levels.copy()
             for at in turn:  # A bound whose loosening has added no state is implied by the others, and is dropped.
                 end = len(causes[at].series)
@@ -297,7 +372,7 @@ class TrialRun:
         )
         if attempt is None or not attempt.is_finished:
             return False
-        self.best = attempt
+        self._adopt(attempt)
         if attempt.leaves_liveness_unknown and bounds.constraints and not self._omits_liveness:
             self._omits_liveness = True  # Otherwise the check that the report prints could never be met.
             return self._fits(causes, levels, share)
@@ -312,13 +387,13 @@ class TrialRun:
                 self._has_tried_all_processes = True
                 whole = self._attempt(combined([part for part in parts if not part.has_fewer_processes]))
                 if whole is not None and whole.violation is not None:
-                    self.best = whole
+                    self._adopt(whole)
             return True
         if expected_property(self._check.plan.expectation) is not None:
             return True
         behind = self._attempt(replace(lead.bounds, is_safety_only=True))  # The search has stopped at the lead.
         if behind is not None and behind.has_unsafe_run:
-            self.best = behind
+            self._adopt(behind)
             return behind.violation is not None or self._follow_lead(behind, parts)
         return behind is not None and behind.is_finished
 
@@ -338,6 +413,9 @@ class TrialRun:
             bounded, exploration, result = self._search_under(check.plan, bounds, cpu)
         except LimitReached:
             return None
+        if result.met and result.outcome in PASSES:  # With `verdicts_only`, a check that sets constants lacks these.
+            doubts = unfalsifiable_cautions(bounded.checked, bounded.system, result.warnings)
+            result = replace(result, warnings=(*result.warnings, *doubts))
         attempt = Attempt(bounds, bounded.lines, exploration, result, bounded.omitted)
         if not attempt.has_unsafe_run or bounds.has_fewer_processes:
             return attempt
@@ -370,7 +448,7 @@ class TrialRun:
         return replace(running, watch=lambda: None if cpu.left else SearchEnd.TIMEOUT)
 
     def _seconds_left(self) -> float:
-        return min(self._cpu.left - self._bugs.seconds, self._wall.left) - self._reserve
+        return min(self._cpu.left - self._bugs.seconds, self._wall.left - self._wall_reserve) - self._reserve
 
     def _most_states(self, share: float) -> float:
         return min(self._check.limits.max_states or inf, _STATES_PER_SECOND * share * self._seconds_left())
@@ -436,7 +514,7 @@ def replayed(check: RunningCheck, bounded: System, violations: Mapping[str, Viol
     for name, violation in violations.items():
         if violation.kind not in _DECISIVE_KINDS or not decides(name):
             continue
-        for schedule in translated_runs(system, constrained(violation.drift_free or bounded), violation.schedule):
+        for schedule in runs_with_same_steps(system, constrained(violation.drift_free or bounded), violation.schedule):
             failed = schedule.steps[-1].failed if schedule.steps else None
             own = Violation(name, violation.kind, schedule, failed)
             if _is_violated(system, name, schedule) and CheckRuns(check).is_possible(own):

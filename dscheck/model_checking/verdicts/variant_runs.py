@@ -1,5 +1,6 @@
 """Takes the steps of a run of a variant in the system itself, whose zones differ; see `model/clock_variants.py`."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -31,6 +32,43 @@ def translated_runs(system: System, variant: System, schedule: Schedule) -> Iter
         with suppress(_NoSuchRun):
             steps = _follow(system, initial, run.steps, with_checks=True)
             yield Schedule(normalise(layout_of(system), initial), tuple(steps))
+
+
+def runs_with_same_steps(system: System, bounded: System, schedule: Schedule) -> Iterator[Schedule]:
+    """Like `translated_runs`, for a variant with lower constants or budgets, which may lack variables and rules."""
+    if schedule.initial is None:
+        yield schedule
+        return
+    run = replay(bounded, schedule)
+    numbers = {key: number for number, key in enumerate(_rule_keys(system))}
+    keys = list(_rule_keys(bounded))
+    steps = [replace(step, rule=numbers[keys[step.rule]]) for step in run.steps if keys[step.rule] in numbers]
+    for initial in _closest_initial_states(system, bounded, run.states[0]):
+        with suppress(_NoSuchRun):
+            followed = tuple(_follow(system, initial, steps, with_checks=True))
+            yield Schedule(normalise(layout_of(system), initial), followed)
+
+
+def _rule_keys(system: System) -> Iterator[object]:
+    """Yield what identifies each rule, whichever rules for faults come before it."""
+    seen: Counter[object] = Counter()
+    for rule in system.rules:
+        key = rule.name, rule.kind, rule.process, rule.torn, rule.fault_variant, rule.forges
+        seen[key] += 1
+        yield key, seen[key]
+
+
+def _closest_initial_states(system: System, bounded: System, start: State) -> list[State]:
+    """Return the initial states that differ from `start` in the fewest variables, apart from the zones."""
+    slots = zip(layout_of(bounded).slots, start, strict=True)
+    wanted = {(variable.name, indices): value for (variable, indices), value in slots if variable.role != "time"}
+    places = [(variable.name, indices) for variable, indices in layout_of(system).slots]
+    differences = {
+        state: sum(wanted.get(place, value) != value for place, value in zip(places, state, strict=True))
+        for state in initial_states(system)[0]
+    }
+    fewest = min(differences.values(), default=0)
+    return [state for state, number in differences.items() if number == fewest]
 
 
 def translated_violations(system: System, variant: System, violation: Violation) -> Iterator[Violation]:

@@ -11,8 +11,11 @@ from dscheck.base.options import CheckOptions, Limits, SearchMode
 from dscheck.model_checking.engines.strategy import explore_system
 from dscheck.model_checking.pipeline import check as pipeline_check
 from dscheck.model_checking.pipeline import check_text, trial
+from dscheck.model_checking.pipeline.known_bugs import KnownBugs
 from dscheck.model_checking.semantics.step import initial_sample
+from dscheck.model_checking.verdicts.unfinished.bounds import Bounds
 from dscheck.report.serialization.reports import report_as_json, report_from_json
+from dscheck.results.verdict import Outcome
 from tests.support.fixtures.running_checks import running_check
 from tests.support.oracles.agreement import system_of
 
@@ -91,7 +94,7 @@ def test_a_replayed_violation_decides_the_check(parts, name, code):
     assert_reproducible(shop(**parts), check.trial)
 
 
-ONLY_WITH_FEWER = {"limit": "N > 3 or (forall t in Till: t.orders < 3)"}
+ONLY_WITH_FEWER = {"limit": "N > 8 or (forall t in Till: t.orders < 3)"}
 UNREACHED = "forall t in Till: t.sold > 3"
 
 
@@ -318,11 +321,12 @@ def test_an_assertion_fails_with_the_run_of_a_trial(tmp_path):
     dscheck.assert_violates(spec, "limit", max_states=150)
 
 
+# Not even one term of all nodes fits the limit.
 # The bug needs `DEPTH` terms. Further nodes add nothing to it, but fit the limit as well as further terms do.
 TERMS = """protocol Terms
 const REPAIRED = true
 const DEPTH = {depth}
-const N = 6
+const N = 14
 shared var term: 0..40 = 0
 process Node[N] ordered:
     var seen: 0..40 = 0
@@ -367,3 +371,79 @@ def test_the_trial_lists_no_more_initial_states_than_the_limit_is_worth(monkeypa
     stopped("protocol P\nprocess Shelf[8] ordered:\n    var a: 0..5 in 0..5\n    var b: 0..2 in 0..2\nfinal: true\n")
     assert searched
     assert all(initial_sample(check.system, 30_000).is_complete for check in searched)
+
+
+def test_a_known_bug_is_not_named_unless_its_search_has_finished():
+    check = running_check(TERMS.format(depth=39, settings="").replace("N = 14", "N = 2").replace("check bug", "# "))
+    for outcome, phrases in [(Outcome.HOLDS, 1), (Outcome.UNKNOWN, 0), (Outcome.VIOLATED, 0)]:
+        bugs = KnownBugs(check, lambda *_, outcome=outcome: outcome, 1)
+        bugs.plans, bugs.seconds = [check.plan], 1
+        assert len(list(bugs.left_out(Bounds(), ()))) == phrases
+
+
+# With one round and no crash, five nodes have 32 states. With all of them, they have thousands.
+LIMITED = """protocol Limited
+const N = 5
+const ROUNDS = 3
+process Node[N] ordered:
+    durable var round: 0..ROUNDS = 0
+    durable var steps: 0..3 = 0
+    action advance when round < ROUNDS:
+        round += 1
+        steps += 1
+faults:
+    crash up to 2 of Node
+    recover up to 2 of Node
+invariant safe: {invariant}
+final: true
+check five: expect holds
+"""
+ORDINARY = {"invariant": "forall n in Node: n.round <= n.steps"}
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("max_states", "keeps_size"), [(60, True), (5, False)])
+def test_processes_are_removed_only_if_no_other_bounds_finish(max_states, keeps_size):
+    text = LIMITED.format(**ORDINARY)
+    (check,) = stopped(text, max_states).checks
+    again = pasted(text, check.trial.bounds)
+    assert (check.met, again.met, again.settings["N"] == "5") == (None, True, keeps_size)
+    assert again.statistics.states == check.trial.states
+
+
+@pytest.mark.second_tier
+def test_a_violation_with_lower_limits_decides_the_check():
+    text = LIMITED.format(**ORDINARY | {"invariant": "exists n in Node: n.round == 0"})
+    report = stopped(text, 40)
+    (check,) = report.checks
+    assert (report.exit_code(), check.trial.outcome, check.counterexamples[0].length) == (1, "violated", 5)
+
+
+def test_a_violation_that_a_lower_constant_causes_is_neither_a_verdict_nor_a_lead(monkeypatch):
+    monkeypatch.setattr(trial, "_MAX_SEARCHES", 2)
+    report = stopped(
+        LIMITED.format(**ORDINARY | {"invariant": "forall n in Node: n.round < ROUNDS + ROUNDS // 3"}), 200
+    )
+    (check,) = report.checks
+    assert (report.exit_code(), check.trial.outcome) == (3, "holds")
+    assert "ROUNDS" not in check.trial.bounds[-1].text
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("premise", "max_states", "is_proposed"),
+    [("(exists n in Node: n.round == 3)", 30, True), ("count(n in Node if n.round == 3) == 5", 30, False)],
+)
+def test_no_check_in_doubt_is_proposed(premise, max_states, is_proposed):
+    text = LIMITED.format(**ORDINARY | {"invariant": f"{premise} implies (forall n in Node: n.round <= n.steps)"})
+    (check,) = stopped(text, max_states).checks
+    assert (check.trial is not None) == is_proposed
+    assert "N=" not in check.advice
+    assert not is_proposed or pasted(text, check.trial.bounds).met
+
+
+@pytest.mark.second_tier
+def test_without_a_trial_the_limits_are_named_before_fewer_processes():
+    text = LIMITED.format(**ORDINARY)
+    (check,) = stopped(text, 2000, search=SearchMode("bfs")).checks
+    assert "`ROUNDS`, `faults.crash.Node`" in check.notes[-2]

@@ -229,7 +229,7 @@ def test_the_advised_capacity_lets_every_step_run():
     (check,) = stopped_early(text + "invariant i: all(b.seen < 9 for b in Backup)", reduce="none").checks
     assert re.findall(r"capacity (?:= )?(\d+) block", " ".join((*check.notes, check.advice))) == ["4"]
     (check,) = stopped_early(text + "invariant i: all(b.seen < 9 for b in Backup)", max_states=5000).checks
-    assert "network.capacity = 4," in check.trial.bounds[-1].text
+    assert int(re.search(r"network.capacity = (\d+),", check.trial.bounds[-1].text)[1]) >= 4
 
 
 @pytest.mark.second_tier

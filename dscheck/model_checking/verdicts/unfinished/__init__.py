@@ -3,6 +3,7 @@
 advice              selects the notes and the next step
 causes              what makes the state space large, with ever looser bounds on it
 chosen_values       the constants that a chosen integer meets, which its bounds keep
+model_limits        the constants and fault budgets that can be lowered without removing a process
 fixed_sizes         the smaller instances that are wrong from the start
 counters            the numbers that keep growing, and the constraints on them
 bounds              the spec with such bounds pasted in, which `pipeline.trial` checks

@@ -15,6 +15,7 @@ from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.model_checking.verdicts.unfinished.bounds import Lower, combined
 from dscheck.model_checking.verdicts.unfinished.causes import Cause, Causes, causes_of
 from dscheck.model_checking.verdicts.unfinished.initial_states import initial_choices_note
+from dscheck.model_checking.verdicts.unfinished.model_limits import lower_limits
 from dscheck.model_checking.verdicts.unfinished.obstacles import obstacle_notes
 from dscheck.model_checking.verdicts.unfinished.proof_advice import proof_notes
 from dscheck.model_checking.verdicts.unfinished.rewrites import Rewrite, rewrites_of
@@ -34,15 +35,16 @@ _MIN_PROOF_SECONDS = 0.5  # An attempt at a proof takes no longer than the searc
 
 
 def with_advice(
-    result: CheckResult, check: RunningCheck, end: SearchEnd, lower: Lower, causes: Causes | None
+    result: CheckResult, check: RunningCheck, end: SearchEnd, lower: Lower, causes: Causes | None, *, may_shrink: bool
 ) -> CheckResult:
     """Add notes on why the search did not finish, and the next step. A further interrupt omits them.
 
-    `lower` is the function that made the check's system, and `causes` are those that a trial has found.
+    `lower` is the function that made the check's system, and `causes` are those that a trial has found. With
+    `may_shrink`, the advice can be fewer processes, since no trial has made a proposal or found those in doubt.
     """
     try:
         with explaining():
-            notes, advice = _advice(result, check, end, lower, causes)
+            notes, advice = _advice(result, check, end, lower, causes, may_shrink=may_shrink)
             return replace(result, notes=(*result.notes, *notes), advice=result.advice or advice)
     except KeyboardInterrupt as interrupt:
         return replace(result, interrupted=result.interrupted or end_of(interrupt) is SearchEnd.INTERRUPTED)
@@ -50,19 +52,20 @@ def with_advice(
 
 
 def _advice(
-    result: CheckResult, check: RunningCheck, end: SearchEnd, lower: Lower, causes: Causes | None
+    result: CheckResult, check: RunningCheck, end: SearchEnd, lower: Lower, causes: Causes | None, *, may_shrink: bool
 ) -> tuple[list[str], str]:
     """Return the notes and the next step, which is empty if that is to repeat or resume the check."""
     checked, plan, system, options = check.checked, check.plan, check.system, check.options
     statistics = result.statistics
     seconds = _seconds_per_analysis(options, end)
-    smaller = None if result.trial else smaller_instance(checked, plan, options)
+    smaller = smaller_instance(checked, plan, options) if may_shrink else None
     # Nothing else may list the initial states if they are the cause, and guided search would not get past them.
     if statistics.depth == 0 and (choices := initial_choices_note(checked, system, options.limits, seconds)):
         return ([choices, smaller.note], smaller.step) if smaller else ([choices], "")
     growth = growth_of(system, seconds=seconds) if system.constraint is None else None
     if statistics.states < _MIN_STATES and end not in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
         return ([growth.text], growth.remedy) if growth else ([], "")
+    is_untried = causes is None
     if causes is None:
         causes = Causes()
         with for_at_most(seconds):
@@ -86,6 +89,8 @@ def _advice(
         is_stopped_by_size = end not in {SearchEnd.MAX_STATES, SearchEnd.MAX_DEPTH}
         should_paste = result.trial and is_stopped_by_size and options.native.checkpoint is None
         return [*notes, for_bugs], _PASTE if should_paste else next_step(options, end)
+    if is_untried and (keys := [key for series in lower_limits(checked, plan) for key in series[0].settings]):
+        notes.append(f"to keep all processes, first lower {listed((f'`{key}`' for key in keys), _MAX_CAUSES)}")
     if options.native.checkpoint is not None:
         return [*notes, f"{for_bugs} without a checkpoint; {smaller.note}. Next: {smaller.step}"], ""
     return [*notes, f"{for_bugs}; {smaller.note}"], smaller.step

@@ -35,6 +35,7 @@ class Bounds:
         constraints: Formulas that the check gains.
         left_out: What the changes exclude, as noun phrases.
         has_fewer_processes: Whether the result is another system, and not a part of the original one.
+        has_other_constants: Whether a constant that seems to be a mere limit is lowered.
         is_safety_only: Whether deadlock and liveness are not checked, since the search would stop at their violation.
         omits_liveness: Whether liveness is not checked, since a constraint would leave it unknown.
         amounts: For each variable, the greatest of the kept values that a step may add to it or store in it.
@@ -46,6 +47,7 @@ class Bounds:
     constraints: tuple[str, ...] = ()
     left_out: tuple[str, ...] = ()
     has_fewer_processes: bool = False
+    has_other_constants: bool = False
     is_safety_only: bool = False
     omits_liveness: bool = False
     amounts: Mapping[str, int] = field(default_factory=dict)
@@ -66,6 +68,7 @@ def combined(parts: Collection[Bounds]) -> Bounds:
         tuple(formula for part in parts for formula in part.constraints),
         tuple(dict.fromkeys(phrase for part in parts for phrase in part.left_out)),
         any(part.has_fewer_processes for part in parts),
+        any(part.has_other_constants for part in parts),
         any(part.is_safety_only for part in parts),
         any(part.omits_liveness for part in parts),
     )

@@ -1,12 +1,13 @@
 """Finds what makes a state space large, and for each cause a series of bounds, from the tightest to the loosest.
 
     a choice among many integers    keeps the ends of its range, and then the constants that it meets
+    rounds, values and faults       get lower constants and budgets
     many processes                  are lowered; unlike the other bounds, this may add a bug
     a counter or a collection       gets a `constraint`
     a counter inside messages       gets a guard on their handlers
     a long channel                  gets a capacity that blocks the sender
 
-The first two are read off the spec. The others are seen in random walks, which respect the bounds found before. A
+The first three are read off the spec. The others are seen in random walks, which respect the bounds found before. A
 channel that only fills because a term keeps rising is thus no cause, nor is a variable that copies that term.
 """
 
@@ -40,6 +41,7 @@ from dscheck.model_checking.verdicts.unfinished.chosen_values import Uses, Value
 from dscheck.model_checking.verdicts.unfinished.counters import Counter, counters_in, unused_name
 from dscheck.model_checking.verdicts.unfinished.fixed_sizes import starts_worse
 from dscheck.model_checking.verdicts.unfinished.message_counters import message_counters
+from dscheck.model_checking.verdicts.unfinished.model_limits import lower_limits
 from dscheck.model_checking.verdicts.unfinished.smaller_instance import fewer_processes
 
 _FEW = 3  # So many values or processes are no cause.
@@ -81,10 +83,16 @@ class Cause:
 
 @record
 class Causes:
-    """The `main` causes, and `further` ones, which are bounded only if that is not enough."""
+    """The causes of one check.
+
+    Attributes:
+        further: Those that are bounded only if the `main` ones are not enough.
+        limits: The spec's own limits on rounds, values and faults, which are lowered before processes are removed.
+    """
 
     main: tuple[Cause, ...] = ()
     further: tuple[Cause, ...] = ()
+    limits: tuple[Cause, ...] = ()
 
 
 def parts_at(causes: Sequence[Cause], levels: Sequence[int]) -> list[Bounds]:
@@ -113,7 +121,8 @@ def causes_of(checked: CheckedSpec, plan: Plan, system: System, lower: Lower) ->
         main += (Cause(text, tuple(series)) for text, series in message_counters(system, walks, _MANY_VALUES))
     # A capacity excludes `kept`, and keeps old votes.
     (further if system.mailboxes or system.tallies else main).extend(_long_channels(plan, system, walks))
-    return Causes(tuple(main), tuple(further))
+    limits = (Cause("", series) for series in lower_limits(checked, plan))
+    return Causes(tuple(main), tuple(further), tuple(limits))
 
 
 def _is_read(system: System, variable: str) -> bool:
