@@ -298,6 +298,7 @@ def workload_run(tmp_path, monkeypatch):
                 start=lambda: cluster.start(DRIVER),
                 finish=lambda _, stall: stall,
                 with_remarks=lambda verdict, _: replace(verdict, warnings=("remark",)),
+                with_near_successes=lambda verdict, _: verdict,
                 note_recovery=lambda: perform.recoveries.append(run.now),
             )
 

@@ -282,7 +282,7 @@ class Injector:
 
     def _expects_successor(self, claim: Claim) -> bool:
         """Return whether another node should take over in the end. A lock may rightly wait for its holder."""
-        is_fixed = DoubtName.NO_TAKEOVER.text in self._config.assumed or len(self._config.nodes) == 1
+        is_fixed = DoubtName.NO_TAKEOVER.text in self._config.assumed or not self._config.may_fail_over
         return claim.office.role == LEADER and not is_fixed
 
     def _takeover_seconds(self) -> float:
@@ -326,6 +326,7 @@ class Injector:
     ) -> None:
         for victim in victims:
             self._triggers.count_hit(victim)
+        self._owners.acknowledgers.note_fault()
         hit = Hit(fault.kind, victims, fault.seconds, Random(fault.seed))  # noqa: S311 - it must be repeatable
         earlier_size = self._trace_size()
         if fault.kind.lead_in:

@@ -133,6 +133,8 @@ class Observations:
         if is_progress:
             self.progress.append(line)
             self.last_work = line
+            if config.workload:
+                self.owners.add_acknowledgement(line, _acknowledger_in(line))
         events = self._add_events(line)
         if not self._has_events_of_work:
             self.aliases.learn_from_fields(line)
@@ -162,7 +164,7 @@ class Observations:
 
         With `[workload]`, dscheck's own client prints `update acknowledged by NODE`, which is about that node.
         """
-        node = line.text.removeprefix(f"{ACKNOWLEDGED} by ")
+        node = _acknowledger_in(line)
         return node if self._config.workload and node in self._config.faults.victims else line.name
 
     def other_name_of(self, node: str) -> str | None:
@@ -201,6 +203,10 @@ class Observations:
         self._last_values[line.name] = values
         self.last_events[line.name] = line
         return [event for event, _ in values]
+
+
+def _acknowledger_in(line: Line) -> str:
+    return line.text.removeprefix(f"{ACKNOWLEDGED} by ")
 
 
 def matches(pattern: LinePattern | None, text: str) -> bool:

@@ -3,12 +3,13 @@
 Many bugs of elections and locks show only in a *takeover*: while a fault lasts, another process gets the *office* of
 its victim, that is the leadership of a group or a lock. A lock that its holder releases is only handed over.
 The *owner* of an office is the process that has last claimed it, unless that has given it up or was restarted. Claims
-come from two sources:
+come from three sources:
 
     the templates of a rule file    are matched as each line is read; see also `leaders`
     the verification                reads all other forms, such as JSON or `--word`, but only now and then
+    the clients of a `[workload]`   see which node acknowledges their updates; see `acknowledgers`
 
-Between two verifications, `line_shapes` predicts the claims of the second sort. No claim makes a run fail, but
+Between two verifications, `line_shapes` predicts the claims of the second source. No claim makes a run fail, but
 `killed_clients` and `coverage` may find a reason for an unknown result in them.
 """
 
@@ -17,6 +18,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from heapq import merge
 from typing import NamedTuple
 
+from dscheck.fault_injection.output.acknowledgers import Acknowledgers
 from dscheck.fault_injection.output.event_values import Claim, node_named, value_of
 from dscheck.fault_injection.output.leaders import Leaders
 from dscheck.fault_injection.output.line_shapes import LineShapes
@@ -26,6 +28,7 @@ from dscheck.traces.checks.claims import field_value
 from dscheck.traces.checks.ownership import HOLDER, LEADER, Office, OwnershipChange
 
 _EVERY_OFFICE = Office("", None)  # A node gives them all up when it starts again.
+_PRIMARY = Office(LEADER, None)
 
 
 class Outage(NamedTuple):
@@ -52,18 +55,21 @@ class Owners:
     Attributes:
         is_read_from_log: the verification may find claims that no template declares.
         shapes: predicts those.
+        acknowledgers: the nodes that acknowledge the updates of a workload.
     """
 
     def __init__(self, nodes: Collection[str], templates: Collection[Template], *, is_read_from_log: bool) -> None:
         self._nodes = nodes
         self._declared: list[Claim] = []
         self._read: list[Claim] = []
+        self._acknowledged: list[Claim] = []
         self._has_read_leader = False
         self._held: dict[Office, Claim] = {}
         self._last_taken: dict[Office, Claim] = {}
         self.is_read_from_log = is_read_from_log
         self.leaders = Leaders(nodes, templates)
         self.shapes = LineShapes(nodes)
+        self.acknowledgers = Acknowledgers()
 
     def add_event(self, line: Line, template: Template, captures: Mapping[str, str]) -> None:
         """Note a line that a template matches, with these values."""
@@ -82,6 +88,17 @@ class Owners:
             self._read += claims
             self._apply(claims)
 
+    def add_acknowledgement(self, line: Line, node: str) -> None:
+        """Note the line by which a workload's client says that a node has acknowledged an update."""
+        self.acknowledgers.add(node)
+        held = self._held.get(_PRIMARY)
+        if self.acknowledgers.is_shared and self._acknowledged:  # The first nodes to answer were no primaries.
+            self._acknowledged.clear()
+            self._apply_all()
+        elif self.acknowledgers.primary and (held is None or held.node != node):
+            self._acknowledged.append(Claim(line, node, _PRIMARY, True))
+            self._apply(self._acknowledged[-1:])
+
     def forget(self, name: str, started: Line | None) -> None:
         """Discard what a process has said, since it starts again. For a node, `started` is the line that says so."""
         self.leaders.forget(name)
@@ -99,9 +116,7 @@ class Owners:
         self._has_read_leader = any(claim.office.role == LEADER and claim.is_held for claim in self._read)
         self.shapes.learn(self._read)
         self._read += (claim for line in later if line.is_output for claim in self.shapes.claims_of(line))
-        self._held.clear()
-        self._last_taken.clear()
-        self._apply(self._claims())
+        self._apply_all()
 
     @property
     def is_stated(self) -> bool:
@@ -116,7 +131,7 @@ class Owners:
     def leader(self) -> str | None:
         """Return the node that seems to lead."""
         if not self._has_read_leader:
-            return self.leaders.leader()
+            return self.acknowledgers.primary or self.leaders.leader()
         return next((claim.node for claim in self._held.values() if claim.office.role == LEADER), None)
 
     def has_stated_leader(self) -> bool:
@@ -175,7 +190,12 @@ class Owners:
         return results
 
     def _claims(self) -> list[Claim]:
-        return list(merge(self._declared, self._read, key=_time_of))
+        return list(merge(self._declared, self._read, self._acknowledged, key=_time_of))
+
+    def _apply_all(self) -> None:
+        self._held.clear()
+        self._last_taken.clear()
+        self._apply(self._claims())
 
     def _apply(self, claims: Iterable[Claim]) -> None:
         for claim in claims:

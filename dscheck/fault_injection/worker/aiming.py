@@ -15,6 +15,7 @@ from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.worker.log_checks import LogChecks
 
 _MAX_SILENT_SECONDS = 2.0  # for a first claim, if nothing suggests that the program has owners
+_SECONDS_FOR_OTHER_WRITERS = 0.5  # five rounds of a workload's clients, at the default `rate`
 
 
 class Aim:
@@ -41,6 +42,8 @@ class Aim:
         """Let the start-up pass, so that the faults meet a leader, for example."""
         self._has_settled = True
         self._await_start_up()
+        if self._config.workload and self._config.may_fail_over:  # The first node to answer need not be a primary.
+            self._cluster.wait(lambda: self._owners.acknowledgers.is_shared, _SECONDS_FOR_OTHER_WRITERS)
         if not self._config.faults.script:
             self._await_read_owner()
 
