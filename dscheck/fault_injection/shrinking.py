@@ -5,12 +5,14 @@ long. Most other failures need only one or two of a run's dozen faults, and usua
 fault alone, then that fault three times, and then what delta debugging chooses (Zeller and Hildebrandt, "Simplifying
 and Isolating Failure-Inducing Input", 2002). A real program's timing varies, so each candidate gets up to three runs.
 It is *reliable* if two of them fail, and a reliable script is preferred to a shorter one that has failed only once.
+Node numbers may differ from run to run, so the last fault and the final script are also tried by the roles of their
+victims, as in `pause of leader`.
 The search ends after about thirty runs, or at Ctrl-C. A failure that came before any fault is not shrunk.
 """
 
 import json
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
 from dataclasses import replace
 from math import ceil
@@ -18,6 +20,7 @@ from math import ceil
 from dscheck.base.wording import counted
 from dscheck.fault_injection.judging.verifier import Verifier
 from dscheck.fault_injection.messages import Failure
+from dscheck.fault_injection.run_file.scripts import script_by_roles
 from dscheck.fault_injection.series import Series, worker_servers
 from dscheck.run_results.runs import RunOutcome, RunResult, RunVerdict, ShrunkScript
 
@@ -31,11 +34,15 @@ _MAX_RUNS = 30  # No candidate begins after so many.
 class Search:
     """The choice of candidates. `attempt` runs one, and returns for each try whether it has repeated the failure.
 
+    Args:
+        by_role: for some entries of the script, the entry that names the victim by its role.
+
     Attributes:
         best: the best script so far. At first it is the given one, which has failed once.
     """
 
-    def __init__(self, script: Script, attempt: Callable[[Script], Iterator[bool]]) -> None:
+    def __init__(self, script: Script, attempt: Callable[[Script], Iterator[bool]], by_role: Mapping[str, str]) -> None:
+        self._by_role = by_role
         self._attempt = attempt
         self._tried: dict[Script, ShrunkScript] = {}
         self._runs = 0
@@ -47,11 +54,15 @@ class Search:
         if self._failures(()):  # Even one failure shows that the bug needs no fault.
             return
         last = self._script[-1:]
-        if self._failures(last) >= _RELIABLE:
+        if self._failures(self._with_roles(last)) >= _RELIABLE or self._failures(last) >= _RELIABLE:
             return
-        if is_last_repeatable and self._failures(last * 3) >= _RELIABLE:
-            return
-        self._delta_debugging(self._script)
+        if not (is_last_repeatable and self._failures(last * 3) >= _RELIABLE):
+            self._delta_debugging(self._script)
+        if (general := self._with_roles(self.best.script)) != self.best.script:
+            self._failures(general)
+
+    def _with_roles(self, script: Script) -> Script:
+        return tuple(self._by_role.get(entry, entry) for entry in script)
 
     def _delta_debugging(self, script: Script) -> None:
         """Remove ever smaller parts of the script, earliest first, for as long as it still fails."""
@@ -103,7 +114,8 @@ class Shrinking:
         self._verifier = verifier
         self._show_status = show_status
         self._servers = worker_servers()
-        self._search = Search(faults_to_shrink(failed), self._attempt)
+        by_role = dict(zip(failed.script, script_by_roles(failed, series.config.nodes), strict=True))
+        self._search = Search(faults_to_shrink(failed), self._attempt, by_role)
 
     @property
     def best(self) -> ShrunkScript:

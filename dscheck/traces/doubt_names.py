@@ -94,6 +94,7 @@ class DoubtName(Enum):
     SHORT_FAULTS = "short-faults", "the faults outlast the program's timeouts"
     NO_EFFECT = "no-effect", "a listed kind of fault need not reach the program"
     MISSED_TRIGGER = "missed-trigger", "a scripted fault may begin without its line"
+    MISSING_ROLE = "missing-role", "a fault may be omitted if no node has the role that it names"
     HARMLESS_EXCEPTION = "harmless-exception", "the program does not need a thread that has died of an exception"
     SPARED_FILES = "spared-files", "the files that a power loss spares need no test"
     SILENT_NODE = "silent-node", "a node need not answer the workload"
@@ -110,6 +111,7 @@ DOUBTS_OF_RUNS = frozenset(
         DoubtName.SHORT_FAULTS,
         DoubtName.NO_EFFECT,
         DoubtName.MISSED_TRIGGER,
+        DoubtName.MISSING_ROLE,
         DoubtName.HARMLESS_EXCEPTION,
         DoubtName.SPARED_FILES,
         DoubtName.SILENT_NODE,

@@ -124,7 +124,7 @@ def test_script_of_a_run_file_has_one_row_of_a_sweep(tmp_path):
     assert sum(bool(config.faults.script) for config in sweep.configs) == 1
 
 
-def shrunk(script, fails, *, is_last_repeatable=True):
+def shrunk(script, fails, *, is_last_repeatable=True, by_role=()):
     runs = []
 
     def attempt(candidate):
@@ -132,7 +132,7 @@ def shrunk(script, fails, *, is_last_repeatable=True):
             runs.append(candidate)
             yield fails("".join(candidate))
 
-    search = Search(tuple(script), attempt)
+    search = Search(tuple(script), attempt, dict(by_role))
     search.perform(is_last_repeatable=is_last_repeatable)
     assert len(runs) < 33
     return "".join(search.best.script), search.best.failures, search.best.runs
@@ -157,6 +157,12 @@ def test_shortest_script_is_found(fails, result):
 def test_reliable_script_is_preferred_to_a_shorter_one():
     rare = cycle([True, False, False])
     assert shrunk("abc", lambda script: next(rare) if len(script) == 1 else bool(script)) == ("ccc", 2, 2)
+
+
+@pytest.mark.parametrize(("needed", "result"), [("c", "C"), ("a", "A"), ("ab", "Ab")])
+def test_script_by_roles_is_preferred(needed, result):
+    by_role = {"a": "A", "c": "C"}
+    assert shrunk("abc", lambda script: set(needed) <= set(script.lower()), by_role=by_role) == (result, 2, 2)
 
 
 def test_tries_that_pass_are_counted():

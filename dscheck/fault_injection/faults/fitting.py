@@ -74,7 +74,7 @@ def with_fitted_kinds(config: RunConfig, worded: Iterable[str]) -> RunConfig:
     if has_election and has_majority and not needs_all_nodes:
         drawn.append(KILL.name)
     added = list(drawn)
-    if has_replicas and len(faults.victims) > 1 and "max_down" in faults.open_keys:
+    if has_replicas and len(faults.victims) > 1 and not faults.targets and "max_down" in faults.open_keys:
         added.append(RESTART_ALL.name)
     return replace(
         config,

@@ -47,6 +47,7 @@ _TAKEOVER_MARGIN = 1.25
 _MIN_TAKEOVER_MARGIN_SECONDS = 0.05
 _SKIPPED_TAKEOVER_SECONDS = 60.0  # Where idle time is skipped, a new leader is awaited for so long.
 _BACKUP_SHARE = 0.5  # of the faults that an acknowledgement triggers, if some nodes never acknowledge
+_SECONDS_BETWEEN_READINGS = 0.2  # of the log, while no node is known to have the role that a fault needs
 
 
 @record
@@ -102,6 +103,7 @@ class Injector:
     Attributes:
         trace_lines: for each fault, the number of the last line of the trace file before it, once that file is
             verified.
+        missing_roles: the role of each fault that was omitted, since no node had it.
     """
 
     def __init__(self, job: Job, cluster: Cluster) -> None:
@@ -114,6 +116,7 @@ class Injector:
         self._active: dict[str, _Injection] = {}
         self._injections: list[_Injection] = []
         self.trace_lines: Sequence[int] = ()
+        self.missing_roles: list[str] = []
         may_restart_all = RESTART_ALL.name in self._settings.added_kinds and self._settings.turn is not Turn.LONG
         self._saved_state = SavedState() if may_restart_all else None
 
@@ -190,17 +193,19 @@ class Injector:
         is_spare = not is_aimed and any(one.hit.kind is fault.kind for one in self._injections)
         return replace(fault, kind=RESTART_ALL, seconds=0, rank=None) if is_saved and is_spare else fault
 
-    def inject(self, fault: PlannedFault, verified_before: bool | None = None) -> None:
+    def inject(self, fault: PlannedFault, verified_before: bool | None, read_owners: Callable[[], None]) -> None:
         """Await the moment of a fault, and begin it. It is omitted if all the nodes that it may hit have exited.
 
-        `verified_before` is only recorded; see `InjectedFault`.
+        Args:
+            verified_before: is only recorded; see `InjectedFault`.
+            read_owners: looks for leaders and holders in the lines that only a verification can read.
         """
         longest_wait = self._settings.longest + self._config.patience
         if fault.kind.hits_all or fault.awaits_recovery or not self._wait(self._has_room, longest_wait):
             self.recover()
         if fault.prolongs_outage and self._hit_previous_victim(fault, verified_before):
             return
-        if self._has_fixed_victim(fault):
+        if self._has_fixed_victim(fault) and not fault.role:
             self._wait(lambda: not self._will_be_free(self._aimed(fault).victims[0]), longest_wait)
         if self._saved_state:
             for node in self._free(self._settings.victims):
@@ -210,7 +215,9 @@ class Injector:
             return
         trigger, printer = self._await_trigger(self._aimed(fault))
         free = self._free(self._aimed(fault).victims)
-        if fault.kind.hits_all:
+        if fault.role:
+            victims = self._await_role(fault.role, fault.victims, read_owners)
+        elif fault.kind.hits_all:
             victims = [node for node in self._settings.victims if node in free]
         else:
             victims = [printer] if printer in free else free[:1]
@@ -232,6 +239,22 @@ class Injector:
             output = last_lines(self._cluster.log, node, config.commands)
             failure = Failure(problem, Symptom.LATE_RESTART, node)
             raise RunEnded(RunOutcome.FAILED, failure, remedy, output, ProblemKind.LATE)
+
+    def _await_role(self, role: str, nodes: Sequence[str], read_owners: Callable[[], None]) -> list[str]:
+        """Return a free node that has a role, or nothing if none has within `patience`."""
+        deadline = time.monotonic() + self._config.patience
+
+        def victim() -> str | None:
+            return self._owners.with_role(role, self._free(nodes))
+
+        read_owners()
+        while (node := victim()) is None:
+            if time.monotonic() >= deadline:
+                self.missing_roles.append(role)
+                return []
+            self._wait(victim, _SECONDS_BETWEEN_READINGS)
+            read_owners()
+        return [node]
 
     def _hit_previous_victim(self, fault: PlannedFault, verified_before: bool | None) -> bool:
         """Begin a fault of the node whose fault has just ended. Return False if that node is not free."""
@@ -419,7 +442,7 @@ class Injector:
         if isinstance(text, str) and not self._triggers.was_printed(text):  # It may be printed only once.
             return
         self._wait(lambda: False, fault.delay)
-        if isinstance(text, str) and not self._injections:
+        if isinstance(text, str) and not self._injections and not fault.role:
             # The victim may not have had its turn yet. Another node's line would then trigger the fault.
             self._wait(lambda: self._triggers.least_hit(text, fault.victims), self._settings.gap)
 
@@ -454,8 +477,10 @@ class Injector:
         else:
             text = triggers.draw(fault.trigger)
         free = self._free(fault.victims)
-        is_fixed = self._has_fixed_victim(fault) or fault.rank is not None  # That victim may never print the entry.
-        awaited = triggers.least_hit(text, free[:1] if is_fixed and not fault.kind.hits_all else free)
+        # A fixed victim may never print the entry. A role is looked up only afterwards, so any node's line will do.
+        is_fixed = self._has_fixed_victim(fault) or fault.rank is not None or fault.role is not None
+        candidates = free[:1] if is_fixed and not fault.kind.hits_all else free
+        awaited = None if fault.role else triggers.least_hit(text, candidates)
 
         def printer() -> str | None:
             others = self._config.nodes if is_fixed else self._free(fault.victims)

@@ -39,10 +39,11 @@ A fault lasts from half of `length` to all of it, except that half of the restar
 
 from collections import Counter
 from dataclasses import replace
+from itertools import cycle
 from random import Random
 
 from dscheck.base.record import record
-from dscheck.fault_injection.config import FaultSettings, Turn
+from dscheck.fault_injection.config import FOLLOWER, FaultSettings, Turn
 from dscheck.fault_injection.fault import Kind
 from dscheck.fault_injection.faults.kinds import KILL, PARTITION, RESTART, known_kinds, listed_kinds
 
@@ -88,6 +89,7 @@ class PlannedFault:
         seeks_takeover: it hits the leader or the holder of a lock, and lasts until another node has taken over.
         prolongs_outage: it hits the victim of the previous fault as soon as that fault ends, whatever its `delay`,
             `trigger` and `victims`.
+        role: it hits the first of its `victims` that has this role, and is omitted if none has.
     """
 
     kind: Kind
@@ -102,6 +104,7 @@ class PlannedFault:
     awaits_recovery: bool = False
     seeks_takeover: bool = False
     prolongs_outage: bool = False
+    role: str | None = None
 
 
 def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) -> list[PlannedFault]:
@@ -128,6 +131,19 @@ def plan_faults(settings: FaultSettings, seed: int, *, can_rest: bool = True) ->
     return plan
 
 
+def with_targets(settings: FaultSettings, plan: list[PlannedFault], seed: int) -> list[PlannedFault]:
+    """Let the faults of a drawn plan go to the entries of `victims` in turn, if one of those is a role."""
+    if not settings.targets:
+        return plan
+    aimed = []
+    for fault, target in zip(plan, cycle(_rotated(settings.targets, seed - 1))):
+        if target in settings.victims:
+            aimed.append(replace(fault, victims=(target,), rank=None))
+        else:
+            aimed.append(replace(fault, role=target, rank=None))
+    return aimed
+
+
 def lets_program_settle(settings: FaultSettings, plan: list[PlannedFault], seed: int) -> bool:
     """Return whether the first fault awaits the first events of the program, instead of hitting its start-up."""
     if not plan:
@@ -143,7 +159,8 @@ def may_seek_takeover(settings: FaultSettings, fault: PlannedFault, seed: int) -
     is_paired = fault.overlap is not None or fault.awaits_recovery or fault.prolongs_outage
     hits_one = _prefers_restart(settings) or not fault.kind.hits_all
     is_due = seed % 2 == 1 if settings.turn is None else settings.turn is not Turn.LONG
-    return is_due and not settings.script and fault.seconds is not None and not is_paired and hits_one
+    may_hit_owner = not settings.targets or fault.role not in (None, FOLLOWER)
+    return is_due and may_hit_owner and not settings.script and fault.seconds is not None and not is_paired and hits_one
 
 
 def seeking_takeover(settings: FaultSettings, plan: list[PlannedFault]) -> list[PlannedFault]:
@@ -175,7 +192,8 @@ def _scripted(settings: FaultSettings, seed: int) -> list[PlannedFault]:
         kind = kinds[entry.kind]
         delay = _delay_before_trigger(settings, random) if entry.trigger else random.uniform(0, settings.gap)
         seconds = _duration(kind, settings, random) if entry.seconds is None else entry.seconds
-        plan.append(PlannedFault(kind, delay, entry.trigger, seconds, entry.victims, f"{seed}/{number}"))
+        victims = _rotated(entry.victims, seed - 1) if entry.role else entry.victims  # Each follower gets its turn.
+        plan.append(PlannedFault(kind, delay, entry.trigger, seconds, victims, f"{seed}/{number}", role=entry.role))
     return plan
 
 

@@ -5,6 +5,7 @@ A correct program can fail because of how it is tested. A note is given only if 
 - A rule awaits a line of a client that dscheck has killed at the end of the run, or a result of its last round.
 - Two threads have printed into one line, or buffered output has swapped the lines of two processes.
 - Nodes that keep no state on disk were restarted.
+- An election without terms is held to the rule that no two leaders ever overlap.
 
 No note changes the outcome. An *event* is a line that the user's rules recognize, and a violation *blames* the line
 that its report points to. Line numbers are 1-based.
@@ -28,7 +29,8 @@ from dscheck.language.rules.templates import Template
 from dscheck.run_results.runs import FailureTiming, InjectedFault
 from dscheck.traces.checks.mutual_exclusion import IF_HOLDER_WAS_KILLED
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
-from dscheck.traces.finding import TraceFinding
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.logs.plain.topic import LEADERS
 from dscheck.traces.verdict import TraceReport
 
 FLUSH = "flush each line, or put `stdbuf -oL` before a C or C++ program"
@@ -91,6 +93,19 @@ def notes_on_restarts(settings: FaultSettings, folders: list[Path]) -> Iterator[
             "The restarted nodes keep nothing in their folders. If they are not meant to survive a restart, "
             f"write kinds = {json.dumps(others)} in [faults]."
         )
+
+
+def notes_on_elections(findings: Iterable[TraceFinding], faults: Sequence[InjectedFault]) -> Iterator[str]:
+    """Yield a note if two leaders without terms overlap after a node has come back, as in every bully election."""
+    returned = {node for fault in faults if fault.end is not None for node in fault.nodes}
+    for finding in findings:
+        is_overlap = finding.check == LEADERS and finding.outcome is TraceOutcome.REJECTED
+        if is_overlap and not finding.counts.get("terms") and any(one.node in returned for one in finding.core):
+            yield (
+                "In an election without terms, such as the bully algorithm, a node that comes back may lead for a "
+                "moment beside the old leader. `dscheck examples election_rules` copies rules that allow this, and "
+                "require that the nodes agree in the end."
+            )
 
 
 def without_false_hints(report: TraceReport, faults: Sequence[InjectedFault]) -> TraceReport:

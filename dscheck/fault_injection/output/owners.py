@@ -146,6 +146,16 @@ class Owners:
         holds = (claim for claim in claims if claim.office.role == HOLDER)
         return next(leaderships, None) or max(holds, key=_time_of, default=None)
 
+    def with_role(self, role: str, nodes: Sequence[str]) -> str | None:
+        """Return the first of some nodes that has one of `ROLES`. Without a leader, no node is a follower."""
+        if role == HOLDER:
+            holders = {claim.node for claim in self._held.values() if claim.office.role == HOLDER}
+            return next((node for node in nodes if node in holders), None)
+        leader = self.leader()
+        if leader is None:
+            return None
+        return next((node for node in nodes if (node == leader) == (role == LEADER)), None)
+
     def may_aim_at(self, nodes: Collection[str]) -> bool:
         """Return whether one of some nodes leads, or a lock is in use that it may soon hold."""
         return self.current(nodes) is not None or any(claim.node in nodes for claim in self.holds())

@@ -1,6 +1,6 @@
 """Reads `faults.script`, which lists the faults of a run instead of drawing them, and writes faults in that form.
 
-    script = ["partition of 3 for 13s", "restart of 2 after acked", "restart_all of all nodes for 0s"]
+    script = ["partition of 3 for 13s", "restart of leader after acked", "restart_all of all nodes for 0s"]
 
 A string with commas between the entries is such a list too, as in `--set 'faults.script=pause of 1,kill of 2'`.
 """
@@ -9,10 +9,10 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 
 from dscheck.base.wording import hint
-from dscheck.fault_injection.config import ScriptedFault
+from dscheck.fault_injection.config import FOLLOWER, ROLES, ScriptedFault
 from dscheck.fault_injection.fault import Kind
 from dscheck.fault_injection.run_file.toml_table import Table, seconds_of
-from dscheck.run_results.runs import ALL_NODES, InjectedFault
+from dscheck.run_results.runs import ALL_NODES, InjectedFault, RunResult
 
 SCRIPT = "script"
 _EXAMPLE = "pause of 3 for 2s after acked"
@@ -31,11 +31,13 @@ def read_script(table: Table, kinds: Mapping[str, Kind], nodes: Collection[str])
     killed: set[str] = set()
     for entry in filter(None, map(str.strip, entries)):
         fault = _fault(table, entry, kinds, nodes)
+        script.append(fault)
+        if fault.role:
+            continue
         if not kinds[fault.kind].hits_all and killed.intersection(fault.victims):
             raise table.error(SCRIPT, f"has `{entry}`, but that node is killed before", "use `restart` there")
         if kinds[fault.kind].end is None:
             killed.update(fault.victims)
-        script.append(fault)
     return tuple(script)
 
 
@@ -54,12 +56,15 @@ def _fault(table: Table, entry: str, kinds: Mapping[str, Kind], nodes: Collectio
         remedy = hint(parts["kind"], kinds, f"the kinds are {', '.join(kinds)}")
         raise table.error(SCRIPT, f"has the unknown kind `{parts['kind']}`", remedy)
     kind = kinds[parts["kind"]]
-    victims = tuple(nodes if parts["nodes"] == ALL_NODES else dict.fromkeys(parts["nodes"].split(" and ")))
+    role = parts["nodes"] if is_role(parts["nodes"], nodes) else None
+    if role and kind.hits_all:
+        raise table.error(SCRIPT, f"has `{entry}`, but `{kind.name}` hits several nodes", f"write `{ALL_NODES}`")
+    victims = tuple(nodes if role or parts["nodes"] == ALL_NODES else dict.fromkeys(parts["nodes"].split(" and ")))
     for victim in victims:
         if victim not in nodes:
-            remedy = f"the nodes are {', '.join(nodes)}"
+            remedy = possible_victims(victim, nodes)
             raise table.error(SCRIPT, f"has `{entry}`, but `{victim}` is not in [nodes]", remedy)
-    if len(victims) > 1 and not kind.hits_all:
+    if len(victims) > 1 and not kind.hits_all and not role:
         remedy = "write an entry for each node; with `max_down` above 1, they may overlap"
         raise table.error(SCRIPT, f"has `{entry}`, but `{kind.name}` hits one node", remedy)
     seconds = None
@@ -75,7 +80,17 @@ def _fault(table: Table, entry: str, kinds: Mapping[str, Kind], nodes: Collectio
         if trigger and seconds_of(duration) is not None:
             remedy = f'write "{kind.name} of {parts["nodes"]} for {duration} after {trigger}"'
             raise table.error(SCRIPT, f"has `{entry}`, but `for` must precede `after`", remedy)
-    return ScriptedFault(kind.name, victims, seconds, parts["trigger"])
+    return ScriptedFault(kind.name, victims, seconds, parts["trigger"], role)
+
+
+def is_role(victim: str, nodes: Collection[str]) -> bool:
+    """Return whether a victim is named by its role. A node may also be called `leader`."""
+    return victim in ROLES and victim not in nodes
+
+
+def possible_victims(wrong: str, nodes: Collection[str]) -> str:
+    """Return the remedy for a victim that is neither a node nor a role."""
+    return hint(wrong, ROLES, f"the nodes are {', '.join(nodes)}; a single victim may also be {', '.join(ROLES)}")
 
 
 def script_of(faults: Sequence[InjectedFault], nodes: Collection[str]) -> tuple[str, ...]:
@@ -83,11 +98,25 @@ def script_of(faults: Sequence[InjectedFault], nodes: Collection[str]) -> tuple[
     entries = []
     for fault in faults:
         is_everybody = len(fault.nodes) == len(nodes) > 1
-        entry = f"{fault.kind} of {ALL_NODES if is_everybody else ' and '.join(fault.nodes)}"
-        if fault.seconds is not None:
-            digits = 2 if fault.seconds >= 0.1 else 6
-            entry += f" for {fault.seconds:.{digits}f}".rstrip("0").rstrip(".") + "s"
-        if fault.trigger:
-            entry += f" after {fault.trigger}"
-        entries.append(entry)
+        entries.append(_entry(fault, ALL_NODES if is_everybody else " and ".join(fault.nodes)))
     return tuple(entries)
+
+
+def script_by_roles(run: RunResult, nodes: Collection[str]) -> tuple[str, ...]:
+    """Like `run.script`, but name each single victim by the role that it had, if that is known."""
+    entries = []
+    for fault, entry in zip(run.faults, run.script, strict=True):
+        role = FOLLOWER if fault.victim_role == "" and run.is_election else fault.victim_role
+        is_single = fault.victim != ALL_NODES
+        entries.append(_entry(fault, role) if role and is_role(role, nodes) and is_single else entry)
+    return tuple(entries)
+
+
+def _entry(fault: InjectedFault, victims: str) -> str:
+    entry = f"{fault.kind} of {victims}"
+    if fault.seconds is not None:
+        digits = 2 if fault.seconds >= 0.1 else 6
+        entry += f" for {fault.seconds:.{digits}f}".rstrip("0").rstrip(".") + "s"
+    if fault.trigger:
+        entry += f" after {fault.trigger}"
+    return entry

@@ -6,16 +6,29 @@ first one that finds an owner among the run file's `victims` is changed. A progr
 """
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 
+from dscheck.fault_injection.config import RunConfig
+from dscheck.fault_injection.doubts import run_doubt
 from dscheck.fault_injection.faults.injector import Injector
 from dscheck.fault_injection.faults.schedule import PlannedFault, may_seek_takeover, seeking_takeover
 from dscheck.fault_injection.messages import Job
 from dscheck.fault_injection.processes.cluster import Cluster
 from dscheck.fault_injection.worker.log_checks import LogChecks
+from dscheck.run_results.runs import DoubtScope, RunDoubt
+from dscheck.traces.doubt_names import DoubtName
 
 _MAX_SILENT_SECONDS = 2.0  # for a first claim, if nothing suggests that the program has owners
 _SECONDS_FOR_OTHER_WRITERS = 0.5  # five rounds of a workload's clients, at the default `rate`
+
+
+def doubts_about_roles(config: RunConfig, missing: Iterable[str]) -> Iterator[RunDoubt]:
+    """Yield a doubt for each role that a fault has awaited in vain. Drawn faults may find it in another run."""
+    scope = DoubtScope.ANY_RUN if config.faults.script else DoubtScope.ALL_RUNS
+    for role in dict.fromkeys(missing):
+        seen = f"A fault of the {role} was omitted, since no node had that role within {config.patience:g} s."
+        remedy = "Let the events say who leads or holds a lock, raise `patience`, or name a node."
+        yield run_doubt(DoubtName.MISSING_ROLE, f"a fault of the {role}", seen, remedy, scope)
 
 
 class Aim:

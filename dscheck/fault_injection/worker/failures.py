@@ -95,6 +95,7 @@ def explained(
     faults = injector.injected()[: verdict.faults_before]
     if verdict.verification is not None and (config.workload or not config.trace):
         verdict = replace(verdict, verification=advice.without_false_hints(verdict.verification, faults))
+    notes += advice.notes_on_elections(verdict.findings, faults)
     for resource in cluster.resources:
         notes += resource.advice(verdict, faults_using(resource, faults))
     if violations or verdict.problem_kind is ProblemKind.STALLED:
