@@ -41,7 +41,8 @@ def complete_imports(module: types.ModuleType, packages: Collection[str]) -> Non
         for name in sorted(pending):
             import_if_lazy(name)
         tried |= pending
-        loaded = [one for name, one in sys.modules.copy().items() if name.partition(".")[0] in packages]
+        # `sys.modules` may hold any object, such as None.
+        loaded: list[object] = [one for name, one in sys.modules.copy().items() if name.partition(".")[0] in packages]
         modules = [one for one in (module, *loaded) if isinstance(one, types.ModuleType) and one not in completed]
         if not (pending or modules):
             return
