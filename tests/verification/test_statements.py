@@ -111,6 +111,22 @@ def test_statement_needs_a_subject_in_only_one_run():
     assert dscheck.verify(["roles.log", "sent.log"], delay_max=5, skew=0, merge=False).ok
 
 
+@pytest.mark.parametrize(
+    ("rule", "checks", "code"),
+    [
+        ("", (), 3),
+        ("rule positive: forall e in leads: e.n > 0", (), 0),
+        ("rule rising: forall e in leads: e.t > 0", (), 3),
+        ("", ("single-leader",), 0),
+    ],
+)
+def test_declared_field_is_used_by_a_rule_or_withdrawn_by_checks(rule, checks, code):
+    declaration = 'event leads = "{node} leads {t} with {n}" as "role=leader term={t} vars.votes={n}"'
+    Path("run.dsc").write_text(f"{declaration}\n{rule}\n", "utf-8")
+    Path("run.log").write_text("a leads 1 with 2\nb leads 2 with 3\n", "utf-8")
+    assert dscheck.verify("run.log", rules="run.dsc", checks=checks).exit_code() == code
+
+
 @pytest.mark.parametrize(("second", "expected"), [("A", ["A"]), ("C", []), (None, [])])
 def test_series_doubts_the_statements_that_no_run_has_used(second, expected):
     doubts = [[RunDoubt("unused-statement", "delivery", seen, "")] if seen else [] for seen in ("A\nB", second)]

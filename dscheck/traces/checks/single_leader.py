@@ -613,6 +613,6 @@ DEFINITION = TraceCheck(
     lambda trace, options: with_uses(check(trace, words_of(trace, options)), Use("--lease")),
     options=("words",),
     subjects=frozenset({Subject.ROLES, Subject.MESSAGES, Subject.TIMES}),
-    reads=OF_MESSAGES | {"role": "role term group", "term": "term group"},
+    reads=OF_MESSAGES | {"role": "role term group", "term": "term group", "local": "peer index"},
     finality=Finality.FINAL,
 )

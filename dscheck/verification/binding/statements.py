@@ -132,7 +132,8 @@ def statements_of_templates(templates: Sequence[Template], path: str, options: V
                 problem = f"No check has read `{field.key}` of {template.option}."
             else:
                 problem = f"{path}:{template.line}: no check or rule has read `{field.key}` of `{template.event}`."
-            yield Statement(problem, _remedy(field.key, "omit it"), _names_of(field.key), _topics_of(field.key, rows))
+            names = (*_names_of(field.key), *(f"{{{hole}}}" for hole in field.holes))
+            yield Statement(problem, _remedy(field.key, "omit it"), names, _topics_of(field.key, rows))
 
 
 def _topics_of(field: str, rows: Sequence[StatedMeaning]) -> tuple[str, ...]:
@@ -145,10 +146,11 @@ def statements_of_mapping(options: VerifyOptions, results: Sequence[TraceResult]
     mapping = shared_mapping_of(options.reading)
     targets: defaultdict[tuple[str, str | None], list[Rule]] = defaultdict(list)
     for rule in (*mapping.rules, *mapping.keep, *mapping.header_rules):
+        kind = None if rule.name in mapping.replaced else rule.kind  # `send.ts` only overrides a rule for `ts`.
         text = rule.lines[0].text
         is_shipped = mapping.detect is not None and text in shipped_lines()
         if not (is_shipped or text.endswith("= null") or rule.kind in _OPTIONAL_KINDS):
-            targets[rule.name, rule.kind].append(rule)
+            targets[rule.name, kind].append(rule)
     unfound = unfound_lines([result.notes for result in results])
     for (name, kind), rules in targets.items():
         line = rules[-1].lines[0]

@@ -37,7 +37,8 @@ def uses_of_rules(rules: RuleFile) -> Iterator[Use]:
     """Yield the fields that some rules read. Without `as`, the user has asked for no check of any other field."""
     from dscheck.language.rules.terms import Field
 
-    yield from (Use(term.name) for term in rules.terms() if isinstance(term, Field))
+    for name in {term.name for term in rules.terms() if isinstance(term, Field)}:
+        yield from (Use(name), Use(f"{{{name}}}"))  # It is a field, or a capture that fills one.
     yield from map(Use, _OF_HAPPENS_BEFORE)
     if not rules.has_fields and not rules.templates:
         yield from _uses_of_checks(())

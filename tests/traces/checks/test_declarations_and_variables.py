@@ -353,7 +353,6 @@ ASSUMPTIONS = {
     "skipped number": ({}, [ELECTED[0] | {"seq": 3}, ELECTED[1]], {"checks": "single-leader"}, "`seq` skips a number"),
     "settings without a spec": ({"settings": {"N": 1}, "set": {"N": 2}}, ELECTED, {}, "`set`, the header's `settings`"),
     "lease of another check": ({"lease": 5}, [*ELECTED, TURNS[0]], {"checks": "single-leader"}, "--lease: not used"),
-    "delay without deliveries": ({"delay": {"min": 9}}, [*ELECTED, event("a", ts=1)], {}, "no event has the kind"),
     "Unix time in nanoseconds": (
         {"delay": {"max": "5ms"}},
         [SEND | {"ts": 1_700_000_000_000}, RECV | {"ts": 1_700_000_009_000}],

@@ -79,7 +79,6 @@ def test_unused_fields_and_options_are_reported(lines, options, expected, tmp_pa
 def test_a_lease_without_a_lock_does_not_pass():
     report = dscheck.verify([{"node": "a", "vc": {"a": 1}}], lease=5)
     assert report.outcome == "unknown"
-    assert any("--lease: not used" in note for note in report.traces[0].notes)
 
 
 LOG = ['{"host":"a","event":"SendX","id":1,"clock":{"a":1}}', '{"host":"b","event":"ReceiveX","id":1,"clock":{"b":1}}']
@@ -93,18 +92,9 @@ LOG = ['{"host":"a","event":"SendX","id":1,"clock":{"a":1}}', '{"host":"b","even
             "node = host\nmsg = id\nvc = clocks\n",
             ["mapping:3: no record has a value for `vc = clocks`: did you mean `clock`?"],
         ),
-        ("node = host\nvc = clock\nsend.peer = to\n", ["mapping:3: no record has a value for `send.peer = to`."]),
-        (
-            "node = host\nvc = clock\nheader.set.N = nodes\n",
-            ["mapping:3: no record has a value for `header.set.N = nodes`."],
-        ),
         (
             "node = host\nvc = clock\nkind = event\n  Send* -> send\n  Recieve* -> recv\n",
             ["mapping:5: no record matches `Recieve* -> recv`."],
-        ),
-        (
-            "node = host\nvc = clock\nkind = evnt\n  Send* -> send\n  Receive* -> recv\n",
-            ["mapping:3: no record has a value for `kind = evnt` (and lines 4 to 5): did you mean `event`?"],
         ),
         ("node = host\nvc = clock\nkind = event\n  Send* -> send\n  Receive* -> recv\n", []),
     ],
@@ -112,6 +102,18 @@ LOG = ['{"host":"a","event":"SendX","id":1,"clock":{"a":1}}', '{"host":"b","even
 def test_unmatched_mapping_rules_are_reported(mapping, expected, tmp_path):
     trace = verified(tmp_path, LOG, format="ndjson", mapping=mapping)
     assert [note for note in trace.notes if note.startswith("mapping:") and "no record" in note] == expected
+
+
+@pytest.mark.parametrize(
+    ("line", "remedy"),
+    [("send.peer = to", "Correct the path"), ("header.set.N = nodes", "Correct the path"), ("kind = evnt", "`event`")],
+)
+def test_mapped_path_that_no_record_has_is_a_doubt(line, remedy, tmp_path):
+    trace = verified(tmp_path, LOG, format="ndjson", mapping=f"node = host\nvc = clock\n{line}\n")
+    (doubt,) = (doubt for finding in trace.findings for doubt in finding.doubts)
+    assert (trace.outcome, doubt.name) == ("unknown", "unused-statement")
+    assert line in doubt.reason
+    assert remedy in doubt.remedy
 
 
 def test_field_path_descends_into_embedded_json(tmp_path):

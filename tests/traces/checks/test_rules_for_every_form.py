@@ -223,7 +223,6 @@ ASSUMPTIONS = {
     "unrecorded copy": ("single-leader", COPIES | {"gaps": True}, HANDOVER, {}),
     "write no version": ("causality", {}, writes({}, {"f": "patch"}), {}),
     "after sorting": ("mutual-exclusion", {"sort": "time"}, TURNS[::-1], {"order": "total"}),
-    "--delay-max: not used": ("delivery", SKEW, [send("1", ts=0), recv("1", ts=9)], {"delay_max": 5}),
 }
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from dscheck.traces.events.event import Place
 from dscheck.traces.logs.meaning import guards
-from tests.support.fixtures.log_files import lines, said
+from tests.support.fixtures.log_files import lines
 from tests.support.fixtures.spans import ACQUIRE, CANDIDATE, EARLIER, HOLDS, JOBS, LEADER, LEADS, OTHER, leads, span
 from tests.support.fixtures.tiered_cases import one_healthy
 
@@ -76,7 +76,8 @@ def test_replicas_in_files_of_two_formats_are_two_nodes(verify):
 
 
 def test_merged_spans_report_unused_rules(verify):
-    assert "no record has a value" in said(verify(EARLIER, HOLDS, mapping="term = ballot", merge=True))
+    report = verify(EARLIER, HOLDS, mapping="term = ballot", merge=True)
+    assert (report.outcome, "no record has a value" in str(report)) == ("unknown", True)
 
 
 def test_field_of_a_collector_does_not_replace_the_line(verify):
