@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from dscheck.model_checking.engines.recordable_steps import Actor, Steps
-from dscheck.model_checking.explanations.descriptions import describe_step
+from dscheck.model_checking.explanations.descriptions import step_label
 from dscheck.model_checking.model.domains import Value
 from dscheck.model_checking.model.layout import State, layout_of
 from dscheck.model_checking.semantics.step import Transition
@@ -75,5 +75,5 @@ class Moves:
         """Return the label of a move. Of the state, it shows only which senders are Byzantine."""
         key = move, tuple(state[slot] for slot in self._honest)
         if key not in self._labels:
-            self._labels[key] = describe_step(self._steps.system, state, self.transition(state, move)).label
+            self._labels[key] = step_label(self._steps.system, state, self.transition(state, move))
         return self._labels[key]

@@ -78,6 +78,11 @@ def describe_step(system: System, before: State, transition: Transition) -> Step
     return Describer(system, layout_of(system)).step(before, transition)
 
 
+def step_label(system: System, before: State, transition: Transition) -> str:
+    """Return the label of `describe_step`, without the cost of describing the changes."""
+    return Describer(system, layout_of(system)).label(before, transition)
+
+
 def _odds(transition: Transition) -> str:
     """Format the probabilities of the transition's probabilistic choices."""
     odds = [binding.odds for binding in transition.bindings if binding.odds]
@@ -195,14 +200,21 @@ class Describer:
             unhandled -= Counter(map(_identity, discarded))
             yield replace(step, discarded=discarded)
 
+    def label(self, before: State, transition: Transition) -> str:
+        """Return the label of a transition from the state `before`."""
+        rule = self.system.rules[transition.rule]
+        events = tuple(self._events(before, transition))
+        return self._label(rule, self._process(transition), self.shown_bindings(transition), events) + _odds(transition)
+
+    def _process(self, transition: Transition) -> str:
+        process = self.system.rules[transition.rule].process
+        own = {binding.name: binding for binding in transition.bindings}.get("self")
+        return "" if own is None or process is None else self.system.process_name(process, own.value)
+
     def step(self, before: State, transition: Transition) -> Step:
         """Describe a transition from the state `before`."""
         rule = self.system.rules[transition.rule]
-        bound = {binding.name: binding for binding in transition.bindings}
-        own = bound.get("self")
-        process = ""
-        if own is not None and rule.process is not None:
-            process = self.system.process_name(rule.process, own.value)
+        process = self._process(transition)
         bindings = self.shown_bindings(transition)
         events = tuple(self._events(before, transition))
         failed = transition.failed

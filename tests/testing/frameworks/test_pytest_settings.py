@@ -327,7 +327,8 @@ process B:
 
 def test_a_generated_case_that_no_quiescent_implementation_can_take_fails(run, pytester):
     (pytester.path / "race.dsc").write_text(RACE)
-    CliRunner().invoke(generate, ["race.dsc", "--max-states", "77", "-o", "test_race.py"], catch_exceptions=False)
+    arguments = ["race.dsc", "--max-states", "77", "--walks", "0", "-o", "test_race.py"]
+    CliRunner().invoke(generate, arguments, catch_exceptions=False)
     assert "--max-states 77" in (pytester.path / "test_race.py").read_text()
     pytester.makeconftest("""
         import pytest
