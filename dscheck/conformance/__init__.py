@@ -9,7 +9,7 @@ If a log does not fit, `rejections` chooses the event to blame, the kind of the 
 final: the checker then tries other interpretations of the log, such as that some steps were not printed, and those
 choices decide which ones. So a change there can change a verdict. `explaining` only supplies words and the diagram.
 
-In the data of a finding, `compared` counts the compared values, and `refused` lists the steps that were tried for a
-rejected line. For a stuck run, `nodes` and `open` say who waits for what, and `mid_step` whether a node has stopped
-between the sends of one step.
+In the data of a finding, `compared` counts the compared values, `inferred_steps` the steps without a line, and
+`refused` lists the steps that were tried for a rejected line. For a stuck run, `nodes` and `open` say who waits for
+what, and `mid_step` whether a node has stopped between the sends of one step.
 """

@@ -10,9 +10,11 @@ delivery whose id no send has may consume any message that is `kept` or was not 
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
+from dscheck.base.limits import LimitReached
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.conformance.absences import Absences, fault_of, without_start_ups
@@ -53,11 +55,12 @@ from dscheck.conformance.name_matching import (
 from dscheck.conformance.pending_sends import required_sends
 from dscheck.conformance.properties import Properties
 from dscheck.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
-from dscheck.conformance.rejections.findings import NAME, rejected
+from dscheck.conformance.rejections.findings import BROKEN_AT, NAME, rejected
 from dscheck.conformance.step_matcher import StepMatcher
 from dscheck.conformance.timed.observability import is_time_observable
 from dscheck.conformance.timed.settings import TimeSettings
 from dscheck.conformance.validation import Validation
+from dscheck.conformance.value_shapes import doubt_about_shapes
 from dscheck.host.interpreter import gc_paused
 from dscheck.host.terminal import shell_command
 from dscheck.language.rules.templates import Template
@@ -69,6 +72,7 @@ from dscheck.model_checking.semantics.step import Transition, initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, EVERYWHERE, NETWORK, Event, Fact, Trace
@@ -78,6 +82,7 @@ from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
     DURATIONS,
     INFERRED,
+    IRREPARABLE,
     UNLOGGED,
     UNPRINTED,
     TraceFinding,
@@ -88,6 +93,7 @@ from dscheck.traces.finding import (
     limitations,
     unconfirmed,
     unknown,
+    with_statements,
     with_working_data,
 )
 from dscheck.traces.finding_kinds import FindingKind
@@ -116,6 +122,7 @@ class _Problem:
         unseen: the process sets whose deliveries, timeouts and fair actions are hidden if they would leave no line.
         has_all_logs: a process set without events has printed nothing. Otherwise its log may be missing.
         implies_any_step: a send may imply even an action that the trace is expected to record.
+        requires_sends: the messages of a step need their lines, if the trace records such sends.
     """
 
     trace: Trace
@@ -135,7 +142,9 @@ class _Problem:
     ending: Ending | None
     time: TimeSettings | None
     names_all_steps: bool
+    is_stated: Callable[[str], bool]
     implies_any_step: bool = False
+    requires_sends: bool = True
     unseen: Collection[str] = ()
     has_all_logs: bool = False
 
@@ -164,6 +173,8 @@ def conforms(
     ending: Ending | None = None,
     time: TimeSettings | None = None,
     names_all_steps: bool = False,
+    is_stated: Callable[[str], bool] = lambda _name: True,
+    may_grow: bool = False,
     keeps_run: bool = False,
 ) -> TraceFinding:
     """Validate a trace against a spec.
@@ -186,6 +197,9 @@ def conforms(
         time: how to compare the timestamps with the durations, for a system that notes them; None to ignore time.
         names_all_steps: every action and message has an event, unless it is hidden or ignored. Otherwise only those do
             that some event names; see `inferred_steps`.
+        is_stated: whether the user has written a name such as `args.ts`. One that only occurs in a message body need
+            not be known to the spec.
+        may_grow: the log is still being written, so mark a rejection as `IRREPARABLE` if no later line can undo it.
         keeps_run: leave the `WorkingData` in a rejection, for the runner.
     """
     classes = EventClasses(trace.events, _names_of_values(system))
@@ -213,14 +227,47 @@ def conforms(
         ending = replace(ending, waived=frozenset(waived))
     problem = _Problem(
         trace, steps, nodes or {}, words or {}, hidden, sends_only, invariants,
-        effort, classes, chosen, list(distinct.values()), habits, ignored, declarations, ending, time, names_all_steps,
+        effort, classes, chosen, list(distinct.values()), habits, ignored, declarations, ending, time,
+        names_all_steps, is_stated,
     )  # fmt: skip
-    unread = [*unapplied, *unread_fields(classes, system, ignored, is_declared=Fact.DECLARED in trace.edges.facts)]
+    unread = list(unread_fields(classes, system, ignored, is_declared=Fact.DECLARED in trace.edges.facts))
     try:
         finding = _with_advice_to_hide(problem, unread)
+        if may_grow and finding.outcome is TraceOutcome.REJECTED and _is_irreparable(problem):
+            finding = replace(finding, data={**finding.data, IRREPARABLE: True})
     except UnknownName as error:
         return unknown(NAME, FindingKind.UNKNOWN_NODE, error.doubt)
+    if unapplied:
+        data = {**finding.data, "not_compared": [*finding.data.get("not_compared", ()), *unapplied]}
+        finding = assuming(replace(finding, data=data), _listing("Not applied to the spec", unapplied))
     return finding if keeps_run else with_working_data(finding, None)
+
+
+def _is_irreparable(problem: _Problem) -> bool:
+    """Return whether a trace stays rejected however its log goes on.
+
+    Later lines can supply a send that is still missing, or one that is logged after its delivery. They can also add
+    a node, and thereby change which process another one is. Any other line only leaves fewer steps hidden.
+    """
+    trace = problem.trace
+    if not is_declared_total(trace) or trace.header.gaps or any(one.node == EVERYWHERE for one in problem.distinct):
+        return False
+    if problem.time is not None:  # A fault that is reported later may excuse a late step.
+        return False
+    names = _translator(problem, ()).matcher.names
+    if names.by_position or names.guessed or names.may_lack_zero:
+        return False
+    is_sequential = not problem.sends_only
+    habits = replace(problem.habits, interleaves_sends=is_sequential, delays_first_send=is_sequential)
+    effort = min(problem.effort, _ADVICE_EFFORT)
+    lenient = replace(problem, habits=habits, requires_sends=False, ending=None, effort=effort)
+    finding = _with_unseen_deliveries(lenient, ())
+    index = finding.data.get("event", finding.data.get(BROKEN_AT))
+    if finding.outcome is not TraceOutcome.REJECTED or index is None:
+        return False
+    blamed = trace.events[index].time
+    last = trace.events[-1].time
+    return blamed is not None and last is not None and last - blamed > max_lag(trace)
 
 
 def _with_advice_to_hide(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -232,7 +279,9 @@ def _with_advice_to_hide(problem: _Problem, unread: Sequence[str]) -> TraceFindi
     if not withheld or finding.outcome is not TraceOutcome.REJECTED:
         return finding
     lenient = replace(problem, implies_any_step=True, effort=min(problem.effort, _ADVICE_EFFORT))
-    other = _with_unseen_deliveries(lenient, unread)
+    other = finding
+    with suppress(LimitReached):  # The rejection stands without the advice.
+        other = _with_unseen_deliveries(lenient, unread)
     if other.outcome is TraceOutcome.REJECTED:
         # If it is about the same send, it also says why those steps cannot have made it.
         is_same_send = {one.place for one in finding.events} <= {one.place for one in other.core}
@@ -461,6 +510,10 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
     if "event" in finding.data and (doubt := matcher.ids.doubt_about(trace.events[finding.data["event"]])):
         return doubted(replace(finding, core=()), FindingKind.UNBOUND_ID, doubt)
+    if (refused_step := grouped.steps.get(finding.data.get("event", -1))) is not None:
+        place = trace.events[finding.data["event"]].place
+        if doubt := doubt_about_shapes(matcher, refused_step, place):
+            return doubted(replace(finding, core=()), FindingKind.OTHER_SHAPE, doubt)
     is_of_program = Fact.DECLARED in trace.edges.facts or is_program_log(trace)
     if "event" in finding.data and is_of_program:
         refused = trace.events[finding.data["event"]]
@@ -471,12 +524,18 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
     readings_of_names = (f"It is assumed that {text}." for text in (*matcher.names.assumed, *matcher.ids.assumptions()))
     assumptions = [Assumption(AssumptionKind.IDENTITY, text) for text in _guessed_nodes(problem, matcher)]
     assumptions += [Assumption(AssumptionKind.READING, text) for text in readings_of_names]
-    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread))):
-        more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
-        text = f"Not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}."
-        assumptions.append(Assumption(AssumptionKind.SCOPE, text))
+    if skipped := list(dict.fromkeys((*matcher.ignored, *unread))):
+        assumptions.append(_listing("Read as no value of the spec", skipped))
+    lacked = matcher.unknown_names.found
+    if not_compared := [*(f"`{name.partition('.')[2]}`, which is not {owner}" for name, owner in lacked), *skipped]:
         finding = replace(finding, data={**finding.data, "not_compared": not_compared})
-    return assuming(finding, *assumptions)
+    statements = (statement for (name, _), statement in lacked.items() if problem.is_stated(name))
+    return with_statements(assuming(finding, *assumptions), *statements)
+
+
+def _listing(heading: str, items: Sequence[str]) -> Assumption:
+    more = f"; and {len(items) - _MAX_UNREAD:,} more" if len(items) > _MAX_UNREAD else ""
+    return Assumption(AssumptionKind.SCOPE, f"{heading}: {'; '.join(items[:_MAX_UNREAD])}{more}.")
 
 
 def _withheld_rules(problem: _Problem, grouped: GroupedSteps, hidden: frozenset[int]) -> frozenset[int]:
@@ -492,7 +551,7 @@ def _required_sends(
     problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int]
 ) -> frozenset[tuple[str, str]]:
     """Return the pairs of a process set and a kind of message that is only sent where an event says so."""
-    if problem.sends_only or problem.trace.header.gaps:
+    if problem.sends_only or problem.trace.header.gaps or not problem.requires_sends:
         return frozenset()
     system = matcher.system
     if not problem.names_all_steps:

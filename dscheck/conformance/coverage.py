@@ -37,7 +37,7 @@ def coverage_of(grouped: GroupedSteps) -> dict[str, int]:
                 own["arguments"] += len(event.arguments)
             else:
                 own["messages"] += 1
-                own["arguments"] += len(event.event.arguments.keys() & event.message.fields.keys())
+                own["arguments"] += sum(key.partition(".")[0] in event.message.fields for key in event.event.arguments)
         own["blank"] = int(not (own.total() or step.first.involves or step.observes))
         for name, number in own.items():
             total[name] += times * number

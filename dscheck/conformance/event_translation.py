@@ -3,16 +3,24 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
+from typing import Any
 
 from dscheck.base.wording import hint
 from dscheck.conformance.constraints import EventConstraint, MessagePattern
 from dscheck.conformance.event_classes import flat_value
 from dscheck.conformance.explaining.spec_text import recorded_text
-from dscheck.conformance.name_matching import UnknownName, messages_named, rules_named, without_module
+from dscheck.conformance.name_matching import (
+    UnknownName,
+    all_argument_names,
+    messages_named,
+    rules_named,
+    without_module,
+)
 from dscheck.conformance.step_matcher import StepMatcher
+from dscheck.conformance.value_paths import domain_at, nested, paths_near
 from dscheck.model_checking.model.domains import Optional
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.events.event import Event
+from dscheck.traces.events.event import EVERYWHERE, Event
 
 
 class EventTranslator:
@@ -49,6 +57,7 @@ class EventTranslator:
         self._unhandled = frozenset(at for at, rule in rules if rule.kind == "discard" or rule.bypasses_handlers)
         self._handlers = frozenset(at for at, rule in rules if rule.kind in ("arrival", "quorum")) - self._unhandled
         self._rule_names = {rule.name for rule in system.rules}
+        self._known_names = all_argument_names(system)
         self._rules_named = cache(partial(rules_named, system))
         self._messages_named = cache(partial(messages_named, kinds=matcher.kinds))
 
@@ -82,10 +91,11 @@ class EventTranslator:
                 self.has_bare_states = True
                 if self._observes and not event.other.get("observes"):
                     event = replace(event, other={**event.other, "observes": True})
-        arguments = event.arguments
+        arguments: Mapping[str, Any] = {}
         if event.kind in ("send", "recv"):
             message = self._message(event, kinds, known)
-            arguments = {}
+        elif event.arguments:
+            arguments = self._arguments_of_step(event, rules)
         if event.kind == "recv":
             # A delivery bypasses the handlers only if the event says so. A crashed process records nothing.
             rules = self._handlers if rules is None else rules & (self._handlers | self._unhandled)
@@ -135,7 +145,8 @@ class EventTranslator:
             else:
                 advice = hint(str(name), self._message_kinds, f"it has {', '.join(self._message_kinds) or 'none'}")
                 problem = f"the spec has no message called `{name}`; {advice}"
-                raise UnknownName(problem, f"Translate the name with --word {name}=MESSAGE", event.place)
+                remedy = f"Translate the name with --word {name}=MESSAGE, or skip such messages with --ignore {name}"
+                raise UnknownName(problem, remedy, event.place)
         if known is None or kinds is not None:
             return kinds
         name = known.other.get("message")
@@ -145,19 +156,46 @@ class EventTranslator:
         # The other arguments of a send are choices of the sender, which say nothing about the delivery.
         declared = {name for kind in kinds or () for name, _ in self._message_kinds[kind].fields}
         of_send = {} if known is None else known.arguments
-        fields = {name: value for name, value in of_send.items() if name in declared or name.isdecimal()}
-        fields.update(event.arguments)
-        for field in list(fields):
+        recorded = {
+            key: value for key, value in of_send.items() if key.partition(".")[0] in declared or key.isdecimal()
+        }
+        recorded.update(event.arguments)
+        for key in list(recorded):
+            field = key.partition(".")[0] if self._has_part(key) else key
             is_known = field.isdecimal() or field in self.matcher.fields or any(field in own for own in self._arguments)
             names_sender = event.kind == "recv" and not is_known and self._is_sender(field, event, kinds)
             if not is_known and not names_sender:
-                self._ignore(f"`{field}`, which is not a message field of the spec")
-                del fields[field]
+                own = [name for kind in sorted(kinds or ()) for name, _ in self._message_kinds[kind].declared_fields]
+                owner = f"a field of {' or '.join(sorted(kinds or ())) or 'a message'}"
+                self.matcher.unknown_names.add("args", key, recorded.pop(key), owner, self._paths_near(key) or own)
             elif event.kind == "send" and field not in declared:
                 self.matcher.choices_of_sends.add(field)
+        fields = nested(recorded, self._known_names)
         peer = known.node if known and event.peer not in self._names.actors else event.peer
         actor = None if peer is None else self._names.actors.get(peer)
         return MessagePattern(kinds, fields, actor, is_send=event.kind == "send")
+
+    def _arguments_of_step(self, event: Event, rules: frozenset[int] | None) -> Mapping[str, Any]:
+        """Return the arguments of an internal event, without those whose names occur nowhere in the spec."""
+        recorded = dict(event.arguments)
+        # An ITF trace may have any name for the acting process, and a step that the spec lacks has its own error.
+        if event.node != EVERYWHERE and rules != frozenset():
+            for key in event.arguments:
+                if not (key in self._known_names or key.isdecimal() or self._has_part(key)):
+                    own = sorted({name for at in rules or () for name in self._arguments[at]})
+                    owner = f"an argument of {f'`{event.action}`' if event.action else 'a step'}"
+                    self.matcher.unknown_names.add("args", key, recorded.pop(key), owner, self._paths_near(key) or own)
+        return nested(recorded, self._known_names)
+
+    def _has_part(self, key: str) -> bool:
+        """Return whether a dotted name, such as `version.seq`, leads into some argument or message field."""
+        name, _, path = key.partition(".")
+        return bool(path) and any(domain_at(one, path) for one in self.matcher.argument_domains.get(name, ()))
+
+    def _paths_near(self, key: str) -> list[str]:
+        name, _, path = key.partition(".")
+        domains = self.matcher.argument_domains.get(name, ())
+        return sorted({f"{name}.{near}" for domain in domains for near in paths_near(domain, path)})
 
     def _is_sender(self, name: str, delivery: Event, kinds: frozenset[str] | None) -> bool:
         """Return whether every handler that may take a delivery calls its sender by this name."""

@@ -160,6 +160,8 @@ def _recorded_step(
     observes = not sends and bool(observation)
     if observes and (first.event.action or first.message or first.arguments or first.involves or first.torn):
         matcher.ignore("all of an observation but its variables")
+        for name, value in first.event.arguments.items():
+            matcher.unknown_names.add("args", name, value, "a part of an observation", ())
     if sends and any(event.event.other.get("observes") for event in group):
         matcher.ignore("`observes` in a step of several events")
     is_lone_send = not sends and first.event.kind == "send" and not is_labelled and not observes

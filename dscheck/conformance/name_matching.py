@@ -12,7 +12,7 @@ from typing import Any
 
 from dscheck.base.record import record
 from dscheck.base.wording import listed
-from dscheck.model_checking.engines.recordable_steps import Actor
+from dscheck.model_checking.engines.recordable_steps import Actor, messages_between
 from dscheck.model_checking.model.analysis.traversal import effects_in
 from dscheck.model_checking.model.effects import Choose
 from dscheck.model_checking.model.system import Rule, System
@@ -334,6 +334,14 @@ def argument_names(rule: Rule) -> frozenset[str]:
     choices = (effect.name for effect in effects_in(rule.body) if isinstance(effect, Choose) and effect.shown)
     parameters = (parameter.name for parameter in rule.parameters if parameter.shown)
     return frozenset((*parameters, *choices, *_renamed_choices(rule).values()))
+
+
+def all_argument_names(system: System) -> frozenset[str]:
+    """Return every name under which an event can record a parameter, a choice, a message field or a sender."""
+    kinds = (kind for messages in messages_between(system).values() for kind in messages.kinds)
+    fields = (name for kind in kinds for name, _ in kind.fields)
+    of_handlers = (name for rule in system.rules for name in (*rule.field_names, rule.sender_name) if name)
+    return frozenset(("self", *fields, *of_handlers)).union(*map(argument_names, system.rules))
 
 
 def aliases(rule: Rule) -> dict[str, str]:

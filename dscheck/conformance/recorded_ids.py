@@ -13,6 +13,7 @@ from typing import Any
 from dscheck.conformance.event_classes import flat_value
 from dscheck.conformance.id_uses import IdUses
 from dscheck.conformance.typed_values import TypedValues, is_id
+from dscheck.conformance.value_paths import domain_at
 from dscheck.model_checking.engines.recordable_steps import messages_between
 from dscheck.model_checking.model.analysis.traversal import effects_in
 from dscheck.model_checking.model.domains import (
@@ -45,7 +46,7 @@ class RecordedIds:
 
     def __init__(self, system: System, events: Sequence[Event]) -> None:
         """Bind the ids in the arguments and variables of some events."""
-        self._arguments = _argument_domains(system)
+        self._arguments = argument_domains(system)
         self._variables: defaultdict[str, set[Domain]] = defaultdict(set)
         for variable in system.variables:
             self._variables[variable.name.rpartition(".")[2]].add(variable.domain)
@@ -173,9 +174,13 @@ class RecordedIds:
                     continue
                 for domain in domains:
                     yield from ((name, *leaf) for leaf in _leaves_in(value, domain))
+            for dotted, value in recorded.items():
+                name, _, path = dotted.partition(".")
+                parts = (domain_at(domain, path) for domain in declared.get(name, ()) if path and value is not None)
+                yield from ((name, *leaf) for part in filter(None, parts) for leaf in _leaves_in(value, part))
 
 
-def _argument_domains(system: System) -> dict[str, set[Domain]]:
+def argument_domains(system: System) -> dict[str, set[Domain]]:
     """Return the domains of the parameters, choices and message fields, by name."""
     named = [
         field for messages in messages_between(system).values() for kind in messages.kinds for field in kind.fields

@@ -8,6 +8,8 @@ from dscheck.conformance.constraints import ObservedValue
 from dscheck.conformance.event_classes import fingerprint
 from dscheck.conformance.explaining.spec_text import SpecText
 from dscheck.conformance.name_matching import Naming, without_module
+from dscheck.conformance.unknown_names import UnknownNames
+from dscheck.conformance.value_paths import Parts, domain_at, paths_near
 from dscheck.model_checking.engines.recordable_steps import Actor
 from dscheck.model_checking.model.layout import layout_of
 from dscheck.model_checking.model.system import System
@@ -18,10 +20,14 @@ class RecordedVariables:
     """Finds the slots of recorded variables.
 
     Args:
-        ignore: is called with a description of each recorded value that has no slot.
+        ignore: is called with a description of each value of the header that has no slot.
+        unknown: collects the names without a slot that events record.
     """
 
-    def __init__(self, system: System, names: Naming, text: SpecText, ignore: Callable[[str], None]) -> None:
+    def __init__(
+        self, system: System, names: Naming, text: SpecText, ignore: Callable[[str], None], unknown: UnknownNames
+    ) -> None:
+        self._unknown = unknown
         self._system = system
         self._names = names
         self._text = text
@@ -37,9 +43,11 @@ class RecordedVariables:
         for name in filter(constants.__contains__, recorded):
             if setting_text(recorded[name]) != constants[name]:
                 self._ignore(f"`{name}` of the header's `init` (the spec has {name} = {constants[name]})")
-        return tuple(self.of(None, {name: recorded[name] for name in recorded if name not in constants}))
+        return tuple(
+            self.of(None, {name: recorded[name] for name in recorded if name not in constants}, is_header=True)
+        )
 
-    def of(self, actor: Actor, recorded: Mapping[str, Any]) -> Iterator[ObservedValue]:
+    def of(self, actor: Actor, recorded: Mapping[str, Any], *, is_header: bool = False) -> Iterator[ObservedValue]:
         """Yield the values that an event of an actor records."""
         for name, value in recorded.items():
             key = (actor, name, value if value.__class__ in SCALAR_TYPES else fingerprint(value))
@@ -52,11 +60,40 @@ class RecordedVariables:
             if list(map(without_module, recorded)).count(short) == 1 and (slot := self.slot(actor, short)) is not None:
                 yield self._observation(slot, value)
             elif name in self._actors and isinstance(value, Mapping):
-                yield from self.of(self._actors[name], value)
+                yield from self.of(self._actors[name], value, is_header=is_header)
             elif observations := self._by_process(short, value):
                 yield from observations
+            elif (part := self._part(actor, name, value)) is not None:
+                self._observed[key] = part
+                yield part
             else:
-                self._ignore(f"`{name}`, which is not a variable of {actor[0] if actor else 'one process'}")
+                owner = f"a variable of {actor[0] if actor else 'one process'}"
+                if is_header:
+                    self._ignore(f"`{name}` of the header's `init`, which is not {owner}")
+                else:
+                    self._unknown.add("vars", name, value, owner, self._names_near(actor, name))
+
+    def _part(self, actor: Actor, name: str, value: Any) -> ObservedValue | None:
+        """Resolve a name such as `table.seq`, which records a part of a variable."""
+        for _, slot, path in self._splits(actor, name):
+            if domain_at(self._layout.slots[slot][0].domain, path) is not None:
+                return self._observation(slot, Parts({path: value}))
+        return None
+
+    def _splits(self, actor: Actor, name: str) -> Iterator[tuple[str, int, str]]:
+        """Yield each variable with which a dotted name begins, its slot, and the rest of the name."""
+        for at, character in enumerate(name):
+            if character == "." and (slot := self.slot(actor, name[:at])) is not None:
+                yield name[:at], slot, name[at + 1 :]
+
+    def _names_near(self, actor: Actor, name: str) -> list[str]:
+        """Return the names that may be meant by one that has no slot."""
+        for variable, slot, path in self._splits(actor, name):
+            paths = paths_near(self._layout.slots[slot][0].domain, path)
+            return [f"{variable}.{one}" for one in paths] or [variable]
+        declared = (one.name for one in self._system.variables if one.role in ("variable", "shared"))
+        names = (one.rpartition(".") for one in declared)
+        return [own for process, _, own in names if not actor or process in ("", actor[0])]
 
     def slot(self, actor: Actor, name: str) -> int | None:
         """Return the slot of a variable. The name may be qualified with a node or a process."""

@@ -18,6 +18,7 @@ from itertools import count
 from typing import Protocol
 
 from dscheck.base.record import mutable, record
+from dscheck.base.wording import counted
 from dscheck.conformance.constraints import RecordedStep
 from dscheck.conformance.moves import Configuration, Move, Moves, StepFilter
 from dscheck.conformance.properties import Properties, PropertyViolation
@@ -106,6 +107,29 @@ class SearchResult:
     misses_goal: bool = False
 
 
+class Frontier:
+    """The longest prefix that the searches of one order have explained. It outlasts a search that a limit stops."""
+
+    def __init__(self, order: StepOrder) -> None:
+        self._order = order
+        self._cut = order.start
+
+    def reach(self, cut: Cut) -> None:
+        """Note an explained prefix."""
+        self._cut = max(self._cut, cut, key=sum)
+
+    def describe(self) -> str:
+        """Say how far the searches have come, and which line they have not got past."""
+        order = self._order
+        explained = [lane.indices[at - 1] for lane, at in zip(order.lanes, self._cut, strict=True) if at]
+        text = f"The search has explained {sum(self._cut):,} of {counted(order.length, 'step')}"
+        if explained:
+            text += f", up to {order.events[max(explained)].place}"
+        if following := order.heads(self._cut):
+            text += f", but not yet {order.events[min(following)].place}"
+        return f"{text}."
+
+
 class SearchSpace[Node: Explanation](Protocol):
     """The graph that `best_first` searches. `ConformanceSearch` describes the members."""
 
@@ -137,12 +161,14 @@ def best_first[Node: Explanation](
     *,
     dives: bool = False,
     is_greedy: bool = False,
+    frontier: Frontier | None = None,
 ) -> SearchResult:
     """Find a matching execution that satisfies the properties, or else the one that violates them latest.
 
     Args:
         dives: if a few hidden steps lead to no further line, try the longest sequences of them first.
         is_greedy: prefer a longer prefix to a lower cost.
+        frontier: is told how far the search has come.
 
     Raises:
         SearchLimitExceeded: more than `most` search states were visited.
@@ -155,6 +181,7 @@ def best_first[Node: Explanation](
     queue: list[tuple[int, int, int, int, int, bool, int, int, int, Node]] = []
     numbers = count()
     states = 0
+    least_rest = length
 
     def add(rank: int, rest: int, explanation: Node, depth: int = 0, *, only_hidden: bool = False) -> None:
         """Queue a state that is `depth` hidden steps beyond its last line."""
@@ -182,6 +209,9 @@ def best_first[Node: Explanation](
         visited.add(explanation)
         states += 1
         by_rest[rest].append(explanation)
+        if frontier is not None and rest < least_rest:
+            least_rest = rest
+            frontier.reach(explanation.read)
         if rest == 0:
             if space.is_success(explanation):
                 return SearchResult(length, [explanation], max(map(len, by_rest.values())))
@@ -220,7 +250,12 @@ class ConformanceSearch:
     def run(self, initial: list[State], most: int) -> SearchResult:
         """Search from some initial states, as `best_first` describes."""
         roots = [Explanation(self.step_order.start, root) for root in self.roots(initial)]
-        return best_first(self, roots, _VisitedConfigurations(), most)
+        return best_first(self, roots, _VisitedConfigurations(), most, frontier=self.frontier)
+
+    @cached_property
+    def frontier(self) -> Frontier:
+        """How far this search, or a timed one of the same steps, has come."""
+        return Frontier(self.step_order)
 
     @property
     def length(self) -> int:

@@ -26,9 +26,11 @@ from dscheck.conformance.constraints import (
 )
 from dscheck.conformance.explaining.spec_text import SpecText, logged_names, recorded_text
 from dscheck.conformance.name_matching import Naming, aliases, argument_names
-from dscheck.conformance.recorded_ids import RecordedIds
+from dscheck.conformance.recorded_ids import RecordedIds, argument_domains
 from dscheck.conformance.recorded_variables import RecordedVariables
 from dscheck.conformance.typed_values import TypedValues
+from dscheck.conformance.unknown_names import UnknownNames
+from dscheck.conformance.value_paths import ABSENT, Parts, domain_at, value_at
 from dscheck.model_checking.engines.recordable_steps import channels_of, messages_between
 from dscheck.model_checking.model.domains import Domain, Map, Value
 from dscheck.model_checking.model.layout import State, layout_of
@@ -45,9 +47,11 @@ class StepMatcher:
     """Checks the transitions of one system against the constraints of recorded steps.
 
     Attributes:
-        ignored: descriptions of what is recorded but not compared.
+        ignored: descriptions of what is recorded but not compared, apart from the `unknown_names`.
+        unknown_names: the recorded variables and arguments that the spec lacks.
         ids: the values of the ids in `events` that stand for integers.
         arguments: for each rule, the names of its parameters and choices.
+        argument_domains: the domains of the parameters, choices and message fields, by name.
         choices_of_sends: the arguments of send events that may be choices of their steps.
     """
 
@@ -61,7 +65,8 @@ class StepMatcher:
         messages = messages_between(system)
         self.kinds = {kind.name: kind for message in messages.values() for kind in message.kinds}
         self.text = SpecText(system, self.kinds, logged_names(names, events))
-        self.variables = RecordedVariables(system, names, self.text, self.ignore)
+        self.unknown_names = UnknownNames()
+        self.variables = RecordedVariables(system, names, self.text, self.ignore, self.unknown_names)
         self.ids = RecordedIds(system, events)
         self.recorded = TypedValues(names, system.singletons, self.ignore, ids=self.ids.values)
         self.agrees = self.recorded.agrees
@@ -74,6 +79,7 @@ class StepMatcher:
             for kind in message.kinds
         }
         self.arguments = tuple(map(argument_names, system.rules))
+        self.argument_domains = argument_domains(system)
         self._aliases = tuple(map(aliases, system.rules))
         self.choices_of_sends: set[str] = set()
         self.broadcasts = Broadcasts(system, self.kinds, multicasts)
@@ -144,7 +150,19 @@ class StepMatcher:
             if value == observed.last_match or self.agrees(observed.recorded, value, observed.domain):
                 observed.last_match = value
             else:
-                yield Mismatch(observed.name, observed.recorded, value, observed.domain, observed.slot)
+                yield self._mismatch(observed.name, observed.recorded, value, observed.domain, observed.slot)
+
+    def _mismatch(self, what: str, recorded: Any, value: Value, domain: Domain, slot: int | None = None) -> Mismatch:
+        """Describe how a value differs. Of one that is recorded in parts, that is the first part that differs."""
+        if not isinstance(recorded, Parts):
+            return Mismatch(what, recorded, value, domain, slot)
+        path = self.recorded.differing_part(recorded, value, domain)
+        assert path is not None
+        what = f"{what}.{path}" if path else what
+        inner = domain_at(domain, path)
+        if inner is None or (part := value_at(value, domain, path, self.agrees)) is ABSENT:
+            return Mismatch(what, recorded_text(recorded[path]), "absent", slot=slot)
+        return Mismatch(what, recorded[path], part, inner, slot)
 
     def earlier_mismatches(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
         """Compare `vars_before` of a send that does not begin its step.
@@ -236,7 +254,7 @@ class StepMatcher:
                 continue
             at, domain = layout[name]
             if not self.agrees(recorded, message[at], domain):
-                yield Mismatch(f"{message[0]}.{name}", recorded, message[at], domain)
+                yield self._mismatch(f"{message[0]}.{name}", recorded, message[at], domain)
 
     def _layout_of(self, message: Value, ends: Ends) -> Mapping[str, tuple[int, Domain]]:
         """Return the position and the domain of each field of a message."""
@@ -282,7 +300,7 @@ class StepMatcher:
         bound = _by_name(self._aliased(step)) | bound
         for name, recorded in constraint.arguments.items():
             if name == rule.sender_name and name not in bound:
-                self.ignore(f"`{name}`, which `{rule.name}` does not read")
+                self.unknown_names.add("args", name, recorded, f"read by `{rule.name}`", in_order)
                 continue
             key = _name_at(name, in_order)
             # An ITF trace has no nodes, and may record the acting process like an argument.

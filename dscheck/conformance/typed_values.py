@@ -11,14 +11,15 @@ A log has fewer types than a spec, so the type in the spec decides how a recorde
     process     its name in the log or in the spec, or its index
     set, bag    its elements in any order
     list        its elements in order
-    map         an object, a map, or key-value pairs in any order
+    map         an object, a map, or key-value pairs in any order; if its keys are processes or begin at 0, also
+                a list of its values, with null for a missing entry
     record      an object with some of its fields, or a list of all of them
     message     an object with some of its fields
     vector      its entries in order, or by process without those that are 0
 
 A collection may also be recorded as its length, and any value as the text that dscheck prints for it. The text of a
 collection or record, such as `(1, 0)`, is compared item by item. A variant is a tagged value as ITF or Rust writes it:
-`{"tag": "Some", "value": 1}`, `{"Some": 1}` or `Some(1)`.
+`{"tag": "Some", "value": 1}`, `{"Some": 1}` or `Some(1)`. Dotted names record only some `Parts` of a value.
 """
 
 import re
@@ -31,6 +32,7 @@ from typing import Any, Protocol, assert_never
 
 from dscheck.base.record import record
 from dscheck.conformance.printed_collections import collection_in
+from dscheck.conformance.value_paths import ABSENT, Parts, domain_at, value_at
 from dscheck.model_checking.model import domains
 from dscheck.model_checking.model.domains import Domain, Value, contains, members, order_key
 from dscheck.model_checking.model.values import show
@@ -43,6 +45,7 @@ _NOTHING = frozenset({"none", "None", "null", "nil", ""})
 _EMPTY: tuple[object, ...] = (None, "", {}, [], ())  # how a variant without a payload is written
 _VARIANT = re.compile(r"([A-Za-z_]\w*)\((.*)\)", re.DOTALL)
 _WITHOUT_ITEMS = (domains.Bool, domains.Int, domains.Stamp, domains.Enum, domains.Id, domains.Optional)
+_WITH_LENGTH = (domains.List, domains.Set, domains.Bag, domains.Map)
 _Fields = tuple[tuple[str, Domain], ...]
 
 
@@ -74,6 +77,8 @@ class TypedValues:
         """Whether a recorded value matches a spec value of the given domain."""
         if recorded.__class__ is int and isinstance(domain, domains.Int) and not self.ids:
             return bool(recorded == value)  # a fast path for the most common case
+        if isinstance(recorded, Parts):
+            return self.differing_part(recorded, value, domain) is None
         if isinstance(domain, domains.Optional):
             return self._is_optional(recorded, value, domain.inner)
         simpler = plain(recorded)
@@ -83,11 +88,11 @@ class TypedValues:
             return not isinstance(recorded, bool) and self.names.is_process(recorded, domain.process, value)
         if isinstance(recorded, str) and recorded == show(value, domain, self.singletons):
             return True
-        if recorded.__class__ is int and isinstance(domain, domains.List | domains.Set | domains.Bag | domains.Map):
+        if recorded.__class__ is int and isinstance(domain, _WITH_LENGTH):
             if self.report_partial and recorded == len(value):
                 self.report_partial("a collection by its length")
             return bool(recorded == len(value))
-        recorded = _with_items(recorded, domain)
+        recorded = with_items(recorded, domain)
         match domain:
             case domains.Bool():
                 return recorded is value or (isinstance(recorded, str) and recorded.lower() == str(value).lower())
@@ -103,9 +108,8 @@ class TypedValues:
                 return self._each(_in_order(recorded), value, items)
             case domains.Vector(process, size):
                 return self._is_vector(recorded, value, process, size)
-            case domains.Map(key, inner):
-                pair = domains.Tuple((key, inner))
-                return _paired(_pairs(recorded), value, lambda part, item: self.agrees(part, item, pair))
+            case domains.Map():
+                return self._is_map(recorded, value, domain)
             case domains.Record(name, fields):
                 parts = self._fields(recorded, name, fields)
                 return parts is not None and self._some_fields(parts, value, fields)
@@ -116,9 +120,19 @@ class TypedValues:
             case _:
                 assert_never(domain)
 
+    def differing_part(self, parts: Parts, value: Value, domain: Domain) -> str | None:
+        """Return the path of the first recorded part that differs from a value. An absent part matches none."""
+        for path, recorded in parts.items():
+            if (inner := domain_at(domain, path)) is None:
+                return path
+            part = value_at(value, domain, path, self.agrees)
+            if not (is_nothing(recorded, inner) if part is ABSENT else self.agrees(recorded, part, inner)):
+                return path
+        return None
+
     def values(self, recorded: Any, domain: Domain) -> tuple[Value, ...] | None:
         """Return all values of a domain that match a recorded value, or None if there are too many."""
-        candidates = self._possible(plain(recorded), domain)
+        candidates = None if isinstance(recorded, Parts) else self._possible(plain(recorded), domain)
         if candidates is None:
             try:
                 candidates = list(islice(members(domain), MAX_VALUES + 1))
@@ -152,9 +166,24 @@ class TypedValues:
                 return False
         return not is_variant or self._is_bare_variant(recorded, name)
 
+    def _is_map(self, recorded: Any, value: Value, domain: domains.Map) -> bool:
+        pair = domains.Tuple((domain.key, domain.value))
+        items = _in_order(recorded) if is_indexable(domain.key) else None
+        # For a map of sets, `[[0, 1], [1, 2]]` has two sets. As pairs, it would have only their sizes.
+        has_lengths = items and isinstance(domain.value, _WITH_LENGTH) and all(map(_is_pair_with_number, items))
+        if not has_lengths and _paired(_pairs(recorded), value, lambda part, item: self.agrees(part, item, pair)):
+            return True
+        if items is None:
+            return False
+        entries = dict(value)
+        return all(0 <= key < len(items) for key in entries) and all(
+            self.agrees(item, entries[at], domain.value) if at in entries else item is None
+            for at, item in enumerate(items)
+        )
+
     def _is_optional(self, recorded: Any, value: Value, inner: Domain) -> bool:
         if value is None:
-            return _is_nothing(recorded, inner) or self._is_bare_variant(recorded, "None")
+            return is_nothing(recorded, inner) or self._is_bare_variant(recorded, "None")
         some = _variant(recorded, "Some")
         if self.agrees(recorded, value, inner):
             return True
@@ -220,7 +249,7 @@ class TypedValues:
 
     def _possible(self, recorded: Any, domain: Domain) -> Iterable[Value] | None:
         """Return a superset of the matching values, or None if the whole domain must be enumerated."""
-        recorded = _with_items(recorded, domain)
+        recorded = with_items(recorded, domain)
         match domain:
             case domains.Int() | domains.Stamp():
                 number = _integer(self._bound(recorded, domain))
@@ -238,13 +267,8 @@ class TypedValues:
                 return self._made(_items(recorded), element, lambda items: tuple(sorted(items, key=by_element)))
             case domains.List(element, _):
                 return self._made(_in_order(recorded), element, tuple)
-            case domains.Map(key, inner):
-                by_key = order_key(key) or (lambda value: value)
-                return self._made(
-                    _pairs(recorded),
-                    domains.Tuple((key, inner)),
-                    lambda pairs: tuple(sorted(dict(pairs).items(), key=lambda pair: by_key(pair[0]))),
-                )
+            case domains.Map():
+                return self._possible_maps(recorded, domain)
             case domains.Tuple(items):
                 return self._all_of(_in_order(recorded), items)
             case domains.Record(name, fields):
@@ -254,6 +278,23 @@ class TypedValues:
                 return self._all_of([parts[field] for field, _ in fields], [of for _, of in fields])
             case _:
                 return None  # Enums and process sets are small; messages and clocks are never enumerated.
+
+    def _possible_maps(self, recorded: Any, domain: domains.Map) -> Iterable[Value] | None:
+        """Return a superset of the maps that a value matches, as their pairs or as the list of their values."""
+        by_key = order_key(domain.key) or (lambda value: value)
+        by_pairs = self._made(
+            _pairs(recorded),
+            domains.Tuple((domain.key, domain.value)),
+            lambda pairs: tuple(sorted(dict(pairs).items(), key=lambda pair: by_key(pair[0]))),
+        )
+        items = _in_order(recorded)
+        if not items or not is_indexable(domain.key):
+            return by_pairs
+        may_be_pairs = all(len(_in_order(item) or ()) == 2 for item in items)
+        by_position = self._made(items, domain.value, lambda values: tuple(enumerate(values)))
+        if by_position is None or None in items or (may_be_pairs and by_pairs is None):
+            return None
+        return [*by_position, *(by_pairs or ())]
 
     def _made(
         self, parts: Sequence[Any] | None, element: Domain, make: Callable[[tuple[Value, ...]], Value]
@@ -274,7 +315,7 @@ class TypedValues:
         return product(*candidates) if prod(map(len, candidates)) <= MAX_VALUES else None
 
 
-def _with_items(recorded: Any, domain: Domain) -> Any:
+def with_items(recorded: Any, domain: Domain) -> Any:
     """Split a text into its items, if the spec has a collection or a record there."""
     if not isinstance(recorded, str) or isinstance(domain, _WITHOUT_ITEMS):
         return recorded
@@ -285,6 +326,22 @@ def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[
     """Whether the parts and the elements of the value have a perfect matching."""
     items = tuple(value)
     return parts is not None and len(parts) == len(items) and first_unpaired(parts, items, fit) is None
+
+
+def is_indexable(key: Domain) -> bool:
+    """Return whether the positions of a list can be the keys of a map."""
+    return isinstance(key, domains.Id) or (isinstance(key, domains.Int) and key.low <= 0)
+
+
+def _is_pair_with_number(recorded: Any) -> bool:
+    items = _in_order(recorded)
+    return items is not None and len(items) == 2 and items[1].__class__ is int
+
+
+def unwrapped(recorded: Any, name: str) -> Any:
+    """Return the payload of a variant with this tag in an object, or else the value itself."""
+    variant = _variant(recorded, name) if isinstance(recorded, Mapping) else None
+    return recorded if variant is None else variant[0]
 
 
 def is_id(recorded: Any) -> bool:
@@ -302,7 +359,8 @@ def _is_number(recorded: Any, value: Value) -> bool:
     return not isinstance(recorded, bool) and (recorded == value or recorded == str(value))
 
 
-def _is_nothing(recorded: Any, inner: Domain) -> bool:
+def is_nothing(recorded: Any, inner: Domain) -> bool:
+    """Return whether a recorded value denotes none, where a value of `inner` may be."""
     if isinstance(recorded, str):
         return recorded in _NOTHING and not (isinstance(inner, domains.Enum) and recorded in inner.literals)
     return recorded is None

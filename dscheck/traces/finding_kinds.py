@@ -154,6 +154,7 @@ class FindingKind(StrEnum):
     NO_SUCH_NAME = "no such name"
     NOT_POSSIBLE = "not possible"
     NOTHING_MEASURED = "nothing measured"
+    OTHER_SHAPE = "other shape"  # of a recorded value and its type in the spec
     STUCK = "stuck"  # every event matches, but the run cannot have ended there
     TOO_MANY = "too many"  # the search has exceeded its budget
     UNBOUND_ID = "unbound id"

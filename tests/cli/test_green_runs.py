@@ -601,8 +601,8 @@ def test_a_quiet_run_says_that_a_limit_stopped_the_search_for_vacuity(dscheck, w
 @pytest.mark.parametrize(
     ("event", "note"),
     [
-        ({**TOGGLE, "vars": {"burning": False}}, "Not compared: `burning`"),
-        ({**TOGGLE, "vc": {"Lamp": 1}}, "Not compared: the setting K = 2"),
+        ({**TOGGLE, "peer": "Lamp"}, "Read as no value of the spec: `peer`"),
+        ({**TOGGLE, "vc": {"Lamp": 1}}, "Not applied to the spec: the setting K = 2"),
     ],
 )
 def test_outputs_without_details_say_what_an_accepted_trace_was_not_compared_with(dscheck, write, event, note):

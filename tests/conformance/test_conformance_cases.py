@@ -432,7 +432,7 @@ CASES = {
     "start that init allows": ("two starts", started(2), "accepted"),
     "start that init excludes": ("two starts", started(0), "rejected"),
     "two actions in a step": ("pipe", [act("twice", step=1), act("stop", step=1)], "rejected"),
-    "undeclared argument": ("pipe", [act("put", args={"to": "Writer"})], "rejected"),
+    "argument of another step": ("pipe", [act("stop", args={"v": 1})], "rejected"),
     "recovery that the spec lacks": ("pipe", [act("recover"), act("put")], "rejected"),
     "entry on a wrong step": ("pipe", [TOTAL | {"replicated_log": True}, act("put"), act("stop", entry=1)], "rejected"),
     "field of only one vote": (
@@ -847,4 +847,5 @@ def test_name_that_the_spec_has_twice_is_accepted(spec, records):
     ],
 )
 def test_acceptance_names_what_it_leaves_open(spec, records, subject):
-    assert any(subject in text for text in verdict(spec, records).assumptions)
+    found = verdict(spec, records)
+    assert any(subject in text for text in (*found.assumptions, *found.data.get("not_compared", ())))

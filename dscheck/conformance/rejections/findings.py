@@ -55,6 +55,7 @@ from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.wording.event_descriptions import described
 
 NAME = "conformance"
+BROKEN_AT = "broken_at"  # in the data of a violated property, the index of the last event before it is false
 _MAX_ALTERNATIVES = 3
 _MAX_CORE = 6
 
@@ -238,7 +239,7 @@ def violation_finding(
     roles = [(item.index, "broken here"), *((index, "before it") for index in previous)]
     core = witnesses(trace, [*roles, *roles_of(last_changes(search, slots_of(conditions), path[at]))], previous)
     reason = with_assumed_up("\n  ".join(lines), text, assumed_up(search, path[at]))
-    finding = rejected(broken.kind, reason, core, property=broken.name)
+    finding = rejected(broken.kind, reason, core, property=broken.name, **{BROKEN_AT: item.index})
     return with_working_data(finding, WorkingData(matched_run=MatchedRun(search, grouped, path[-1:])))
 
 

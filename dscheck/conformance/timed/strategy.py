@@ -152,7 +152,10 @@ def _run(
     visited = _UntilStalled(search, max_idle_states)
     is_decided = True
     try:
-        found = best_first(space, roots or search.roots(), visited, limit, dives=True, is_greedy=is_greedy)
+        roots = roots or search.roots()
+        found = best_first(
+            space, roots, visited, limit, dives=True, is_greedy=is_greedy, frontier=search.untimed.frontier
+        )
     except _Stalled, SearchLimitExceeded:
         found = visited.result()
         is_decided = False

@@ -17,7 +17,7 @@ or of one rule that the user has written.
 """
 
 from dscheck.fault_injection.config import RunConfig
-from dscheck.traces.checks import CHECKS, agreement, linearizability, single_leader
+from dscheck.traces.checks import CHECKS, CONFORMANCE, agreement, linearizability, single_leader
 from dscheck.traces.checks.definition import Finality
 from dscheck.traces.events.event import GROUP_NAMES
 from dscheck.traces.events.stated_meanings import DECIDE, RECOVER
@@ -38,7 +38,7 @@ def stays_violated(finding: TraceFinding) -> bool:
     """Return whether a finding is a violation however its log goes on, if the lines so far are read as they are now."""
     if finding.outcome is not TraceOutcome.REJECTED:
         return False
-    if is_of_rule(finding):
+    if is_of_rule(finding) or finding.check == CONFORMANCE:
         return bool(finding.data.get(IRREPARABLE))
     return _FINALITIES.get(finding.check) is Finality.FINAL and not awaits_line(finding)
 

@@ -185,7 +185,7 @@ class Verifier:
             end = ["--finished"] if request.is_at_rest else []
             arguments = (str(path), *_ORDER_OPTIONS, *end, *config.verify)
         try:
-            report = self._report(arguments, seconds)
+            report = self._report(arguments, seconds, may_grow=request.is_ongoing)
             if not config.trace and _promises_no_end(report):  # The --finished that was added above asks too much.
                 arguments = (str(path), *_ORDER_OPTIONS, "--complete", *config.verify)
                 report = self._report(arguments, seconds)
@@ -236,8 +236,8 @@ class Verifier:
         )
         return replace(verification, violations=tuple(dated), fault_lines=lines[:-1], is_unread=unread)
 
-    def _report(self, arguments: Sequence[str], seconds: float | None) -> TraceReport:
-        options = replace(self.options(arguments[1:]), is_one_of_series=True)
+    def _report(self, arguments: Sequence[str], seconds: float | None, *, may_grow: bool = False) -> TraceReport:
+        options = replace(self.options(arguments[1:]), is_one_of_series=True, may_grow=may_grow)
         if seconds is not None:
             options = replace(options, timeout=min(seconds, options.timeout or seconds))
         report = verify(arguments[:1], options)

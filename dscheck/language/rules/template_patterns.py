@@ -36,8 +36,11 @@ _TO_ESCAPED_QUOTE = r'(?>[^"\\]++|\\[^"])*+\\"'
 _DOUBLE_QUOTED = rf'"(?<!\\"){_TO_ESCAPED_QUOTE}(?=[\w"]|{_TO_ESCAPED_QUOTE})(?>[^"\\]++|\\.)*+"'
 _ESCAPED_STRING = "|".join(_DOUBLE_QUOTED.replace('"', quote) for quote in "\"'")
 _NUMBERS = r"-?\d[\d.]*+(?>,? ++-?\d[\d.]*+)++"
+_MAX_NESTING = 6  # of the objects inside one. A regular expression cannot count brackets.
 # A dict, a set or a struct with spaces, or a map of Go. Within a template, its first word alone is tried first.
-_OBJECT = r"\{[^{}\s]*+\s[^{}]*+\}|map\[[^\[\]\s]*+\s[^\[\]]*+\]"
+_INNER_OBJECT = r"\{(?:[^{}]++|" * _MAX_NESTING + r"(?!)" + r")*+\}" * _MAX_NESTING
+_NESTED_OBJECT = rf"\{{[^{{}}]*+(?:{_INNER_OBJECT}[^{{}}]*+)++\}}"  # `{"term": 1, "table": {"seq": 9}}`
+_OBJECT = _NESTED_OBJECT + r"|\{[^{}\s]*+\s[^{}]*+\}|map\[[^\[\]\s]*+\s[^\[\]]*+\]"
 _NAME = r"[\w.:@-]++"
 # `[P1, P2]`, `('a', 'b')`, `2, 3` or `b and c`. The bound keeps a search linear.
 _LIST_OF_NAMES = rf"\[[^\[\]]*+\]|\([^()]*+\)|{_NAME}(?:(?: ?[,&] ?(?:and )?| and ){_NAME}){{1,255}}"

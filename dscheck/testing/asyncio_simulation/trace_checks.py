@@ -18,6 +18,7 @@ from functools import partial
 from hashlib import sha256
 
 from dscheck.api.keyword_advice import with_keywords
+from dscheck.base.limits import LimitReached, OutOfTime
 from dscheck.base.record import record
 from dscheck.conformance.event_classes import NATIVE_FIELDS
 from dscheck.testing.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record
@@ -38,6 +39,7 @@ from dscheck.traces.logs.syntax.read_options import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.traces.wording.outgrown import OUTGROWN, PROMISED
+from dscheck.verification.inputs.limits import VerificationLimits
 from dscheck.verification.inputs.notes import with_sorted_notes
 
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
@@ -63,6 +65,7 @@ _UNCLOCKED_MESSAGES = (
 _SECOND_NODE: Record = {"node": "network", "action": "start"}
 _NO_EVENT = "no run recorded an event for it"
 _NAME = "run"
+_MIN_SECONDS = 1.0
 OUTGROWN_SPEC = "the trace is rejected by conformance, but would be accepted with a larger bound in `settings`"
 
 
@@ -170,6 +173,7 @@ class TraceChecks:
         """Validate the options and load the spec."""
         chosen_checks(options)
         self.options = options
+        self._limits = VerificationLimits(options.timeout, options.max_memory)
         self.has_spec = options.spec is not None
         self.accepted: set[str] = set()
         if self.has_spec or options.model is not None:  # Importing the compiler takes as long as fifty short runs.
@@ -316,7 +320,13 @@ class TraceChecks:
     def _conformance(self, trace: Trace, *, has_steps: bool) -> Verdict:
         """Validate a run. Without `has_steps` it can fail, but its acceptance does not count."""
         trace = replace(trace, header=replace(trace.header, initial={}))  # That is the object of the operations.
-        finding = self._specs.check_conformance(trace, _NAME, notes_end=False)
+        limits = VerificationLimits(self._seconds_left(), self.options.max_memory)
+        try:
+            with limits.enforced():
+                finding = self._specs.check_conformance(trace, _NAME, notes_end=False)
+        except (LimitReached, MemoryError) as stop:
+            cause = "the timeout expired" if isinstance(stop, OutOfTime) else "the memory ran out"
+            return Verdict(unknown=f"{cause} while a run was compared with the spec")
         skipped = "; ".join(finding.data.get("not_compared", ()))
         if skipped and finding.outcome is TraceOutcome.ACCEPTED:
             return Verdict(unknown=f"the scenario records {skipped}")
@@ -330,13 +340,18 @@ class TraceChecks:
         names = frozenset(NATIVE_FIELDS).union(*(event.other for event in trace.events))
         return replace(verdict, flat_fields=names.difference(finding.data.get("other_fields", ())))
 
+    def _seconds_left(self) -> float | None:
+        """Return the time for one check. A run that ends just before the timeout is still checked."""
+        left = self._limits.remaining().timeout
+        return None if left is None else max(left, _MIN_SECONDS)
+
     def verify_without_spec(self, trace: Trace) -> TraceReport:
         """Run the built-in checks alone, so that they also read the roles and locks in `vars`."""
         from dscheck.verification.runner.verification import verify
 
         checks = tuple(name for name in self.options.checks if name != CONFORMANCE)
         options = VerifyOptions(
-            checks=checks, with_order=False, timeout=self.options.timeout, assumed=self.options.assumed
+            checks=checks, with_order=False, timeout=self._seconds_left(), assumed=self.options.assumed
         )
         header = replace(trace.header, spec=None)
         for name in ("hidden", "ignore"):  # Conformance has used them.

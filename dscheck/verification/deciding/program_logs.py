@@ -8,7 +8,7 @@ this, and is accepted without the assumptions.
 """
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import cache
 from typing import Protocol
@@ -59,6 +59,15 @@ class Attempt(Protocol):
 def has_program_check(checked: CheckedSpec) -> bool:
     """Return whether a spec has settings for the logs of programs."""
     return any(check.name.name == PROGRAM_CHECK for check in checked.checks)
+
+
+def constants_for(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> Mapping[str, str]:
+    """Turn `real_programs.N` into `N` if no check is named. That check then applies, and `N` overrides it."""
+    if check is not None or not has_program_check(checked):
+        return constants
+    prefix = f"{PROGRAM_CHECK}."
+    addressed = {key.removeprefix(prefix): value for key, value in constants.items() if key.startswith(prefix)}
+    return {key: value for key, value in constants.items() if not key.startswith(prefix)} | addressed
 
 
 def with_program_check(checked: CheckedSpec, overridden: Iterable[str], *, only_bounds: bool) -> CheckedSpec:

@@ -23,6 +23,7 @@ from dscheck.conformance.name_matching import rules_named
 from dscheck.conformance.spec_actions import NotAnObject
 from dscheck.conformance.spec_object import SpecObjects
 from dscheck.conformance.timed.settings import require_durations, time_settings
+from dscheck.conformance.unknown_names import require_declared_names
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.rules.templates import Template
@@ -48,10 +49,13 @@ from dscheck.traces.events.packed_events import column_of, kinds_of, packed
 from dscheck.traces.finding import ONE_PROCESS, TraceFinding, TraceOutcome, doubted
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.object_type import ObjectType
+from dscheck.traces.logs.meaning.mapping.mapping_parser import shared_mapping_of
+from dscheck.traces.logs.meaning.mapping.named_mappings import shipped_lines
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.verification.deciding.model_bounds import ADVICE_EFFORT, with_outgrown_bounds, without_ranges
 from dscheck.verification.deciding.program_logs import (
     PROGRAM_CHECK,
+    constants_for,
     has_program_check,
     validate_with_habits,
     with_program_check,
@@ -82,9 +86,17 @@ class TraceSpecs:
         self._origins: dict[Steps, tuple[CheckedSpec, Configuration]] = {}
         self._objects: dict[tuple[Any, ...], SpecObjects] = {}
         if options.spec is not None:
-            self._lowered(self._read(options.spec), options.spec_check, options.constants)
+            checked = self._read(options.spec)
+            constants = constants_for(checked, options.spec_check, options.constants)
+            self._named_system = self._lowered(checked, options.spec_check, constants)
         if options.model is not None and names_a_spec(options.model):
             self._objects_of(options.model, self._read(options.model), options.spec_check, options.constants)
+
+    def require_declared_names(self, rule_file: str) -> None:
+        """Raise `TraceError` if the declarations of a rule file have a name that the spec of the options lacks."""
+        options = self._options
+        if options.spec is not None:
+            require_declared_names(self._named_system, self._declarations, rule_file, options.ignored)
 
     def check_conformance(
         self, trace: Trace, file: str, *, notes_end: bool = True, log_spans: LogSpans | None = None
@@ -140,6 +152,8 @@ class TraceSpecs:
             declarations=self._declarations,
             ending=ending,
             names_all_steps=not (sends_only or words) and _has_own_fields(trace, options),
+            is_stated=partial(_is_stated, trace, options, self._declarations),
+            may_grow=options.may_grow,
             keeps_run=True,
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
@@ -348,7 +362,7 @@ class TraceSpecs:
         }
         known = checked.constants if another else settings
         constants |= {name: setting_text(value) for name, value in settings.items() if name in known}
-        constants |= self._options.constants
+        constants |= constants_for(checked, self._options.spec_check or check, self._options.constants)
         return checked, self._options.spec_check or check, constants
 
     def _objects_of(
@@ -386,6 +400,22 @@ def _has_own_fields(trace: Trace, options: VerifyOptions) -> bool:
     is_translated = options.reading.mapping or options.reading.pattern or options.fields or trace.system
     is_interpreted = trace.is_guessed or Fact.DECLARED in trace.edges.facts or is_plain(trace.header)
     return _OWN_FIELD_FORMATS.issuperset(trace.format.split(" and ")) and not is_translated and not is_interpreted
+
+
+def _is_stated(trace: Trace, options: VerifyOptions, declarations: Sequence[Template], name: str) -> bool:
+    """Whether the user has written a name such as `args.ts`, as opposed to a key inside `args={body}`."""
+    if trace.format == "itf" or trace.system:
+        return False
+    outer, _, inner = name.partition(".")
+    fields = {outer, "vars_before"} if outer == "vars" else {outer}
+    targets = {*options.fields, *(field.key for template in declarations for field in template.fields)}
+    if options.reading.mapping is not None:
+        mapping = shared_mapping_of(options.reading)
+        shipped = {rule.name for rule in mapping.rules if mapping.detect and rule.lines[0].text in shipped_lines()}
+        if name in shipped:
+            return False
+        targets.update(rule.name for rule in mapping.rules)
+    return any(f"{field}.{inner}" in targets for field in fields) or targets.isdisjoint(fields)
 
 
 def _records_pauses(trace: Trace, system: System, words: Mapping[str, str], ignored: Collection[str]) -> bool:

@@ -4,6 +4,7 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
+from dataclasses import replace
 
 from dscheck.base.context_variables import assigned
 from dscheck.base.limits import OutOfMemory, OutOfTime, alarm, guarded, memory_limit
@@ -53,6 +54,8 @@ class VerificationLimits:
     def finding(self, check: str, cause: BaseException) -> TraceFinding:
         """Return the unknown result of a check that was stopped by `LimitReached` or `MemoryError`."""
         finding = self._unknown(check, cause)
+        if notes := getattr(cause, "__notes__", None):  # A search says how far it has come.
+            finding = replace(finding, reason=f"{finding.reason}\n{notes[0]}")
         if (reached := _reached.get()) is not None:
             reached.append(finding)
         return finding

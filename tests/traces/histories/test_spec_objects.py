@@ -511,7 +511,7 @@ def test_a_named_model_is_never_dropped_silently(header, options, code, text, tm
 @pytest.mark.parametrize(("initial", "code"), [({"value": 1}, 1), ({"value": 1, "limit": 2}, 0)])
 def test_the_header_sets_a_variable_called_value_among_others(initial, code, tmp_path):
     actual, report = verified(tmp_path, ONCE, WRITES[:1], {"model": "m.dsc", "init": initial})
-    assert (actual, "Not compared" in report) == (code, False), report
+    assert (actual, "no value of the spec" in report) == (code, False), report
 
 
 @pytest.mark.parametrize("source", ["header", "option"])

@@ -108,6 +108,8 @@ class FilledFields:
                 values[text] = None if text is None or is_placeholder(key, text) else value_of(key, text)
             except ValueError as expected:
                 invalid[text] = f"gives `{key}` {shortened(str(text))}, not {expected}"
+                if str(text).count("{") > str(text).count("}"):
+                    invalid[text] += " (a capture such as `{body...}$` takes the rest of the line)"
         if invalid:
             for at, text in enumerate(self._texts[key]):
                 if text in invalid:
