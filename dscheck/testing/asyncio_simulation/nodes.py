@@ -63,7 +63,7 @@ class SimulatedNode:
             TypeError: `function` is not callable, or is async.
             RuntimeError: no run is in progress.
         """
-        if not callable(function) or iscoroutinefunction(function):
+        if iscoroutinefunction(function) or not callable(function):
             raise TypeError("evaluate needs a plain function: pass `server.has_lease`, not `server.has_lease()`")
         if (run := active_run()) is None:
             raise RuntimeError("a node has clocks only during its run; call evaluate in world.always or world.at_end")
