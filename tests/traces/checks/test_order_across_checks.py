@@ -136,7 +136,7 @@ def test_some_send_of_a_message_must_fit_the_maximum_delay(verify, sends, outcom
 
 def test_clock_bounds_reports_what_lacks_the_data(verify):
     events = [send("a", "m", 0), receive("b", "m", 1000), event("c", 5, ts_err=1)]
-    untimed = verify("clock-bounds", MS, [send("a", "m"), *events[1:]], delay_max="50ms")
+    untimed = verify("clock-bounds", MS, [send("a", "m"), *events[1:]], delay_max="50ms", assume=["unused-statement"])
     assert all(finding.assumptions[0].kind == "scope" for finding in (verify("clock-bounds", MS, events), untimed))
 
 
