@@ -139,7 +139,8 @@ class Request:
         log: lists the search when it has ended; None if nobody reads that.
         work: decides when further threads join.
         witnesses: None unless the search is part of the breadth-first lane of a check.
-        may_lose_runs: whether the caller catches `NotConfirmed`, which allows symmetry beside monotonic clocks.
+        may_lose_runs: whether a violation is only a guide, which the caller replays and may drop. Symmetry then
+            applies even if a permuted run may not be found again, or a failure may depend on the order of processes.
     """
 
     system: System

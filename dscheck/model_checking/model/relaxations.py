@@ -184,6 +184,7 @@ def describe_relaxations(system: System) -> Iterator[str]:
 
 
 def _sent_kinds(rule: Rule) -> Iterator[str]:
+    """Yield the kinds of message that a rule may send."""
     for effect in effects_in(rule.body):
         match effect:
             case LetIn(_, Apply("message", (Literal(kind), *_))):

@@ -55,6 +55,7 @@ from dscheck.model_checking.search.exploration import Coverage, Exploration, Vio
 from dscheck.model_checking.search.stepper import Formulas
 from dscheck.model_checking.semantics.constant_tables import with_evaluated_tables
 from dscheck.model_checking.semantics.evaluate import evaluate, scope_of
+from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.verdicts.timed_runs import has_times
 from dscheck.results.verdict import Outcome, Statistics
 
@@ -161,7 +162,11 @@ class RelaxedProofs:
         def stop_at(name: str) -> bool:
             return (ERRORS if name in FAILURES else name.removesuffix(STUTTERING)) in wanted
 
-        return relaxed, _search(replace(request, system=relaxed, stop_at=stop_at), (*PRUNING_REDUCTIONS, "symmetry"))
+        request = replace(request, system=relaxed, stop_at=stop_at)
+        reductions = (*PRUNING_REDUCTIONS, "symmetry")
+        with suppress(NotConfirmed):
+            return relaxed, _search(replace(request, may_lose_runs=True), reductions)
+        return relaxed, _search(request, reductions)
 
     def _search_without_delays(self, request: Request, wanted: set[str]) -> tuple[System, Exploration]:
         """Search the hull, and then inclusion for a proof or a run. Any error ends both, since it may hide a step."""
@@ -224,7 +229,12 @@ def _checking_only(relaxed: System, wanted: set[str]) -> System:
 
 
 def _search(request: Request, reductions: Collection[str]) -> Exploration:
-    """Run one search within the limits of an attempt. Raise `LimitReached` if the whole check must end."""
+    """Run one search within the limits of an attempt.
+
+    Raises:
+        LimitReached: The whole check must end.
+        NotConfirmed: A run was lost, as the request allows.
+    """
     resident = resident_bytes()
     spare = (memory_limit(request.limits.max_memory) - resident) // 2  # The other half is for the exact search.
     limits = replace(request.limits, max_memory=resident + min(spare, RELAXED_BYTES))
@@ -233,6 +243,9 @@ def _search(request: Request, reductions: Collection[str]) -> Exploration:
     result = ReducedSearch(request.limited_to(RELAXED_STATES), reductions, AnalysisCache()).run()
     if result.end.forbids_restart:
         raise LimitReached(result.end)
+    if request.may_lose_runs:
+        for violation in result.violations.values():
+            replay(request.system, violation.schedule)
     return result
 
 

@@ -7,6 +7,7 @@ from math import factorial, prod
 from typing import Self
 
 from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import SearchEnd
 from dscheck.base.record import record
 from dscheck.model_checking.engines.errors import Prevented
 from dscheck.model_checking.engines.merging import FINISHED, with_notes
@@ -115,6 +116,7 @@ class SymmetryReduction:
     name = "symmetry"
     system: System
     reduced: SearchProblem
+    may_lose_runs: bool = False
 
     @classmethod
     def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
@@ -125,7 +127,7 @@ class SymmetryReduction:
         if problem.is_abstract:
             context.log.refusals[cls.name] = None
         strict = with_strict_failures(problem.system, sets)
-        return cls(problem.system, replace(problem, system=strict, symmetric_sets=sets))
+        return cls(problem.system, replace(problem, system=strict, symmetric_sets=sets), context.may_lose_runs)
 
     def apply(self) -> SearchProblem:
         """See `Reduction`."""
@@ -135,7 +137,8 @@ class SymmetryReduction:
         """See `Reduction`."""
         sets = self.reduced.symmetric_sets
         try:
-            refuse_order_dependent_failure(self.system, sets, result)
+            if not (self.may_lose_runs and result.end is SearchEnd.FOUND):  # Such a result is only a guide.
+                refuse_order_dependent_failure(self.system, sets, result)
         except Refused:
             if result.end in FINISHED or result.unevaluated or not has_physical_clocks(self.system):
                 raise
