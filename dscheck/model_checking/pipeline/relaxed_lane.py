@@ -77,7 +77,7 @@ class RelaxedLane:
             try:
                 result = search()
                 is_large = result.statistics.states >= (SMALL_IF_TIMED if self._has_time else SMALL)
-                if result.end in _OUT_OF_ROOM and is_large and not result.violations:
+                if result.end in _OUT_OF_ROOM and is_large and not result.violations and result.only_abstract is None:
                     self._take_turn(inf)
             finally:
                 self._thread.stop()
@@ -185,10 +185,11 @@ class RelaxedLane:
         if self._proofs is None or self._evidence is None:
             return search
         violation = self._proofs.violation
-        if search.end in FINISHED or search.violations or search.only_abstract is not None:
-            result = search
-        elif violation is not None:
+        has_own_proof = search.only_abstract is not None and not self._has_decided
+        if violation is not None and search.end not in FINISHED:
             result = merge(replace(search, violations={violation.property: violation}, depths={}), search)
+        elif search.end in FINISHED or search.violations or has_own_proof:
+            result = search
         else:
             result = self._evidence.added_to(search)
         if self._check.options.explain:
