@@ -76,11 +76,12 @@ class _Search:
                     self._note(edge)
 
     def follow_rare_situations(self, budget: int) -> None:
-        """Take short walks from the runs to rarely seen situations."""
+        """Take short walks from the runs to rare situations, until a third of the budget has found no new one."""
         random = self._random
-        end = self._work + budget
+        last_discovery = self._work
+        end = last_discovery + budget
         idle_walks = 0
-        while self.found and self._work < end and idle_walks < _MAX_IDLE_WALKS:
+        while self.found and self._work < min(end, last_discovery + budget // 3) and idle_walks < _MAX_IDLE_WALKS:
             states = len(self._choices)
             known = list(self.found)
             self._walk_work += len(known) // 4 + 1
@@ -91,6 +92,8 @@ class _Search:
             earlier = random.choice([*self._graph.path_to(edge.start), edge])
             self._walk(random.choice((edge.end, earlier.start)), end)
             idle_walks = idle_walks + 1 if len(self._choices) == states else 0
+            if len(self.found) > len(known):
+                last_discovery = self._work
 
     def _walk(self, state: State, end: int) -> None:
         random = self._random
