@@ -50,6 +50,10 @@ def _with_names(
         if isinstance(node, syntax.Identifier | syntax.Name) and node.name in new:
             name = new[node.name]
             return name if isinstance(node, syntax.Identifier) else syntax.Name(name.name, span=name.span)
+        match node:
+            case syntax.Comparison((syntax.Name(left), syntax.Name(right)) as operands, (sign,)) if left in new:
+                span = replace(node.span, wording=f"{new[left].name} {sign} {new[right].name}")
+                return replace(node, operands=substituted(operands, convert), span=span)
         return None
 
     *outer, last = substituted(generators, convert)

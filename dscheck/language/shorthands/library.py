@@ -129,9 +129,10 @@ class _Rewriter:
             case syntax.Call() | syntax.MemberCall() | syntax.Aggregate() if name := self.form_name(node):
                 return self._rewritten(name, node)
             case syntax.Call(syntax.Identifier("all" | "any" | "sum" as kind), (items,)) if self._is_lazy_form(items):
-                binder, member = self.each(substituted(items, self.convert))
-                generators = flattened((syntax.Generator(binder, None),))
-                return syntax.Aggregate(kind, member, generators, span=node.span)
+                listed = substituted(items, self.convert)
+                if not isinstance(listed, syntax.LazyList):
+                    return replace(node, arguments=(listed,))
+                return syntax.Aggregate(kind, listed.element, flattened(syntax.generators_of(listed)), span=node.span)
             case syntax.Aggregate():
                 return self._aggregate(node)
             case syntax.Quantifier(_, (*_, last), body):

@@ -60,7 +60,7 @@ def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
     _note_agreement(ctx, node)
     operand_types = [check_comparable(ctx, operand, _operand(ctx, operand)) for operand in node.operands]
     if node.operators in (("<",), ("<=",), (">",), (">=",)) and _are_ordered_lists(ctx, operand_types):
-        from dscheck.language.typechecking.sequences import infer_list_order
+        from dscheck.language.typechecking.list_order import infer_list_order
 
         return infer_list_order(ctx, node)
     widest: Type | None = operand_types[0]

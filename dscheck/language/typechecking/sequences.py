@@ -7,7 +7,6 @@ enumerate(l)    [(i, l[i]) for i in 0..len(l) - 1]
 reversed(s)     reversed(sorted(s)), given a set whose members have an order
 zip(k, l)       [(k[i], l[i]) for i in 0..len(k) - 1 if i < len(l)]
 [x] * n         [x for i in 1..n]
-k < l           exists i in 0..len(l) - 1: k[..i] == l[..i] and (i == len(k) or k[i] < l[i])
 """
 
 from functools import reduce
@@ -181,27 +180,6 @@ def _require_equal_lengths(form: Template, strict: syntax.Expression, first: Use
         same = syntax.MapOf(((form.length(first), syntax.Number(0)),), span=form.span)
         lookup = syntax.Index(same, form.length(items), span=form.span)
         form.let(f"strict_{at}_", syntax.IfElse(lookup, copied(strict) if at else strict, syntax.Number(0)))
-
-
-def infer_list_order(ctx: Context, node: syntax.Comparison) -> Type:
-    """The type of `a < b` for two lists. The first elements that differ decide, and a proper prefix is less."""
-    form = Template(ctx, node)
-    [sign] = node.operators
-    left, right = form.let("left", node.operands[0]), form.let("right", node.operands[1])
-    less, greater = (left, right) if sign[0] == "<" else (right, left)
-    binder, index = form.each_position(greater)
-    prefixes = [syntax.Slice(items(), None, index(), span=node.span) for items in (less, greater)]
-    has_ended = form.compared(index(), "==", form.length(less))
-    tests = (
-        form.compared(index(), "<=", form.length(less)),
-        form.compared(prefixes[0], "==", prefixes[1]),
-        form.binary(has_ended, "or", form.compared(form.at(less, index()), "<", form.at(greater, index()))),
-    )
-    decides = reduce(lambda one, other: form.binary(one, "and", other), tests)
-    result: syntax.Expression = syntax.Quantifier("exists", (binder,), decides, span=node.span)
-    if sign.endswith("="):
-        result = form.binary(form.compared(left(), "==", right()), "or", result)
-    return form.infer(result)
 
 
 def _ascending(ctx: Context, form: Template, operand: syntax.Expression) -> syntax.Expression:

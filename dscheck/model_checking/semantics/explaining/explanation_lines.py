@@ -45,7 +45,7 @@ def source_text(expression: Expression, scope: EvaluationScope) -> str:
     """Return an expression as it was written."""
     if expression.span is None:
         return ""
-    return on_one_line(scope.system.source.slice(expression.span))
+    return expression.span.wording or on_one_line(scope.system.source.slice(expression.span))
 
 
 def quoted_line(text: str, value: Value, domain: Domain, scope: EvaluationScope) -> Node:
