@@ -197,7 +197,7 @@ class NodeOutput:
         crash = next((event for event in self._crashes if event.node == node), None)
         if crash is None or any(line.process for line in lines):
             return lines
-        names = {}
+        names: dict[Place, str] = {}
         for file, printed in self._by_node.get(node, {}).items():
             loggers = [str(dict(writer).get(LOGGER, "")) for writer in self._printed[file].writers]
             names |= {Place(file, line.number): loggers[line.writer] for line in printed}
