@@ -41,10 +41,12 @@ def required_sends(
     sends: Counter[_Route] = Counter()
     deliveries: Counter[_Route] = Counter()
     unlinked = Counter(step.index for index, step in grouped.steps.items() if index not in grouped.links.linked)
+    # A datagram that arrives twice must not excuse every missing send of its kind.
+    may_repeat = any(rule.kind == "duplicate" or rule.fault_variant == "repeat" for rule in system.rules)
     for index, times in unlinked.items():
         step = grouped.steps[index]
         if (pattern := step.first.message) is not None and not pattern.is_send:
-            deliveries.update(dict.fromkeys(_routes(step.actor, pattern), times))
+            deliveries.update(dict.fromkeys(_routes(step.actor, pattern), 1 if may_repeat else times))
     for index, times in Counter(step.index for step in grouped.steps.values()).items():
         step = grouped.steps[index]
         for event in (step.first, *step.sends):

@@ -43,8 +43,8 @@ def record_of(line):
     return {"node": node, "kind": verb, "peer": peer, "message": "Update", "args": {"value": int(value)}}
 
 
-def conformance(folder, route, log, **options):
-    (folder / "mirror.dsc").write_text(MIRROR, "utf-8")
+def conformance(folder, route, log, spec=MIRROR, **options):
+    (folder / "mirror.dsc").write_text(spec, "utf-8")
     records = [record_of(line) for line in log.split(", ")]
     lines = [json.dumps(record) for record in records]
     if route == "rules":
@@ -93,6 +93,15 @@ def conformance(folder, route, log, **options):
 )
 def test_verdict(route, log, options, outcome, tmp_path):
     finding = conformance(tmp_path, route, log, **options)
+    assert finding.outcome == outcome, finding.reason
+
+
+@pytest.mark.parametrize(
+    ("second", "outcome"), tiered([("write 5, send 5", "accepted"), default("write 5", "rejected")])
+)
+def test_duplicate_excuses_no_missing_send(second, outcome, tmp_path):
+    log = f"write 4, send 4, recv 4, recv 4, {second}, write 6, send 6, recv 6"
+    finding = conformance(tmp_path, "own", log, MIRROR + "network:\n    duplicate\n")
     assert finding.outcome == outcome, finding.reason
 
 
