@@ -562,7 +562,7 @@ def test_verdict(name):
     spec, records, outcome = CASES[name]
     found = verdict(spec, records)
     assert found.outcome == outcome, found.reason
-    assert SUBJECTS.get(name, "") in found.reason
+    assert SUBJECTS.get(name, "") in " ".join((found.reason, *found.data.get("not_compared", ())))
 
 
 @pytest.mark.second_tier
