@@ -49,7 +49,7 @@ def search_in_two_lanes(check: RunningCheck, recorder: GraphRecorder | None) -> 
     histories = HistoryLane(check, request)
     watched = replace(request, watch=lambda: check.watch() or histories.watch() or relaxed.watch())
     lanes = TwoLanes(watched, check.search_mode(), options.reduce, runs)
-    relaxed: RelaxedLane = RelaxedLane(check, request, lanes.lacks_safety)
+    relaxed: RelaxedLane = RelaxedLane(check, request, lanes)
     lane = replace(check, observer=lanes.observe, lanes=lanes)
     remaining = lane
     lassos: Mapping[str, Violation] = {}

@@ -25,6 +25,7 @@ from dscheck.base.progress import Progress
 from dscheck.model_checking.engines.merging import FINISHED, merge, with_notes
 from dscheck.model_checking.engines.request import Request, Work
 from dscheck.model_checking.engines.strategy.stoppable_thread import StoppableThread
+from dscheck.model_checking.engines.strategy.two_lanes import TwoLanes
 from dscheck.model_checking.engines.thresholds import (
     LATE_RELAXED_LEAD,
     RELAXED_DELAY,
@@ -50,11 +51,11 @@ _OUT_OF_ROOM = frozenset({SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY, SearchEnd.
 class RelaxedLane:
     """The attempts of one check. `run_with` may be called once."""
 
-    def __init__(self, check: RunningCheck, request: Request, is_needed: Callable[[], bool]) -> None:
-        """Prepare the attempts. `is_needed` says whether the other lanes still lack a proof or a counterexample."""
+    def __init__(self, check: RunningCheck, request: Request, lanes: TwoLanes) -> None:
+        """Prepare the attempts beside the searches of `lanes`."""
         self._check = check
         self._request = request
-        self._is_needed = is_needed
+        self._lanes = lanes
         # Without time, persistent messages seldom help, so the attempt waits for longer and gets less.
         self._has_time = check.system.timing is not None or check.plan.configuration.durations.noted is not None
         self._is_allowed = _may_run(check)
@@ -143,16 +144,19 @@ class RelaxedLane:
 
     def _take_turn(self, seconds: float) -> None:
         """Let the attempts run for this CPU time, or until they or the check end."""
-        if seconds <= 0 or self._thread.has_ended.is_set() or not self._is_needed() or not self._prepare():
+        if seconds <= 0 or self._thread.has_ended.is_set() or not self._lanes.lacks_safety() or not self._prepare():
             return
-        end = time.process_time() + seconds
+        counted = time.process_time()
+        end = counted + seconds
         self._has_turn.set()
         if not self._thread.is_started:
             self._thread.start(self._work)
         shown = None
         try:
             while not self._thread.has_ended.wait(_POLL_SECONDS) and time.process_time() < end:
-                if is_interrupted() or self._request.remaining_limits().timeout == 0 or not self._is_needed():
+                previous, counted = counted, time.process_time()
+                self._lanes.exclude(counted - previous)
+                if is_interrupted() or self._request.remaining_limits().timeout == 0 or not self._lanes.lacks_safety():
                     return
                 if self._progress is not shown and self._progress is not None:
                     shown = self._progress

@@ -312,7 +312,7 @@ def test_attempts_take_turns_with_a_huge_search(monkeypatch):
     assert any(note.startswith("proved without time") for note in result.notes)
 
 
-@pytest.mark.parametrize("seeds", [pytest.param(range(8), marks=second_tier), *further_seeds(8, 48)])
+@pytest.mark.parametrize("seeds", [pytest.param(range(10), marks=second_tier), *further_seeds(10, 50)])
 def test_attempts_agree_with_the_unreduced_search(seeds):
     counts = sweep_relaxed(seeds)
     assert counts["with a bug"]

@@ -24,9 +24,11 @@ from dscheck.model_checking.semantics.replay import replay
 from dscheck.model_checking.verdicts.timed_runs import has_times, shows_in_real_time
 from tests.support.generators.protocols.clocks import symmetric_spec_of
 from tests.support.generators.protocols.indexed_timers import random_indexed_spec
+from tests.support.generators.protocols.specs import random_spec
 from tests.support.generators.protocols.stale_messages import random_stale_messages_spec
 from tests.support.generators.protocols.tallies import random_tally_spec
 from tests.support.generators.protocols.timed import random_timed_spec
+from tests.support.generators.stale_protocols import stale_protocol
 from tests.support.oracles.unreduced_search import lengths, systems, written_branches
 
 WITH_HULLS = "values,dead,hull,inclusion,symmetry"
@@ -97,6 +99,8 @@ RELAXED_GENERATORS = (
     symmetric_spec_of,
     random_timed_spec,
     lambda seed: random_indexed_spec(seed)[0],
+    random_spec,  # The last two have no time.
+    stale_protocol,
 )
 
 
@@ -138,7 +142,7 @@ def sweep_relaxed(seeds):
     """Compare the relaxed proofs of generated specs. Each denies its deepest goal, and then an unreachable one."""
     counts = Counter()
     for seed in seeds:
-        text = RELAXED_GENERATORS[seed % len(RELAXED_GENERATORS)](seed // 2)
+        text = RELAXED_GENERATORS[seed % len(RELAXED_GENERATORS)](seed)
         system = systems(text)[0]
         try:
             evaluated = Relaxations(system).evaluated

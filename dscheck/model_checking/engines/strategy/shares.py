@@ -27,6 +27,10 @@ class Shares:
         """Update the scout's account with the time of the calling thread, and that of all its helpers so far."""
         self._scout_seconds = time.thread_time() + helper_seconds
 
+    def exclude(self, seconds: float) -> None:
+        """Count this CPU time for neither lane."""
+        self._cpu_start += seconds
+
     def is_scout_due(self, *, is_equal: bool) -> bool:
         """Return whether to start the scout. The first call must follow the set-up of the first search.
 

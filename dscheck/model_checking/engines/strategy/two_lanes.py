@@ -160,6 +160,10 @@ class TwoLanes:
             self._awaited_goals = goals
             self._has_proof = True
 
+    def exclude(self, seconds: float) -> None:
+        """Note that other work has used this CPU time, of which the scout gets no share."""
+        self._shares.exclude(seconds)
+
     def lacks_safety(self) -> bool:
         """Return whether neither lane has a counterexample, or a proof that lacks only exact runs."""
         return not (self.scout.has_found or self._has_proof)
