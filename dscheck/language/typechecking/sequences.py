@@ -148,10 +148,10 @@ def infer_sequence(ctx: Context, node: syntax.Call, expected: Type | None) -> Ty
     if name == "range":
         return _range(ctx, form, node.arguments, expected)
     operands = node.arguments[:1] if name == "enumerate" else node.arguments
-    strict = None
-    match name, operands:
-        case "zip", (*lists, syntax.NamedArgument(syntax.Identifier("strict"), strict)) if len(lists) > 1:
-            operands = tuple(lists)
+    strict: syntax.Expression | None = None
+    match operands[-1]:
+        case syntax.NamedArgument(syntax.Identifier("strict"), value) if name == "zip" and len(operands) > 2:
+            operands, strict = operands[:-1], value
             if check(ctx, strict, Bool()) == Unknown():
                 return Unknown()
     if name == "reversed":
