@@ -32,7 +32,8 @@ faults:
     crash up to 1 of Node
     recover up to 1 of Node
 
-invariant one_leader: forall p, q in Node: p != q and p.role == leader and q.role == leader implies p.term != q.term
+invariant one_leader:
+    forall p, q in Node: p != q and p.role == leader and q.role == leader implies p.term != q.term
 final: true
 
 check three: expect holds
