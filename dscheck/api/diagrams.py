@@ -3,7 +3,7 @@
 from os import PathLike
 from pathlib import Path
 
-from dscheck.report.diagrams.picture import Figure, NothingToDraw
+from dscheck.report.diagrams.picture import Figure, NothingToDraw, figures_of
 from dscheck.report.diagrams.svg import svg_document
 from dscheck.report.formats import render_report
 from dscheck.results.counterexample import Counterexample
@@ -31,6 +31,8 @@ def save_diagram(result: Counterexample | Diagram | Report | TraceReport, path: 
     form = _REPORT_FORMATS.get(file.suffix.lower())
     if isinstance(result, Report | TraceReport) and form:
         try:
+            if isinstance(result, Report):
+                figures_of(result)  # Its page can be rendered without any.
             text = render_report(result, form)
         except NothingToDraw:
             raise ValueError("the report has no counterexample or rejection to draw") from None

@@ -11,7 +11,7 @@ from pathlib import Path
 import click
 
 from dscheck.base.record import record
-from dscheck.cli.console import os_error_text, write_stdout
+from dscheck.cli.console import os_error_text, write_stderr, write_stdout
 
 _ROTATION = r"(?:[.-][\d_-]+|\.(?:gz|bz2|xz|zst))+$"  # as in app.log.1 and app.log-20250314.gz
 _NO_LOGS = (".dsc", ".toml", ".map", ".py")
@@ -99,6 +99,25 @@ class OutputFile:
                 return False
         return bool(names) and self.path.name.casefold() < min(names)
 
+    def withdraw(self) -> None:
+        """Delete an earlier diagram at this path, which would go on showing its failure. Name any other file there.
+
+        Raises:
+            click.ClickException: it cannot be deleted.
+        """
+        if self.draft == self.path or not self.path.is_file():
+            return
+        from dscheck.cli.own_files import is_diagram
+
+        if not is_diagram(self.path):
+            write_stderr(f"note: {self.path.name} is unchanged, and is no result of this command")
+            return
+        try:
+            self.path.unlink()
+        except OSError as error:
+            raise click.ClickException(f"cannot delete the outdated {self.path}: {os_error_text(error)}") from error
+        write_stderr(f"note: deleted {self.path.name}, which showed an earlier result")
+
     def write(self, text: str) -> None:
         """Write the text and move it to its destination.
 
@@ -135,10 +154,11 @@ def open_output(
 
 
 def write_output(text: str | None, target: OutputFile | None, *, document: bool = True) -> None:
-    """Write `text` to `target`, or else to stdout as `write_stdout` does. Does nothing if `text` is None."""
+    """Write `text` to `target`, or else to stdout as `write_stdout` does. If there is none, `withdraw` the file."""
     if text is None:
-        return
-    if target is None:
+        if target is not None:
+            target.withdraw()
+    elif target is None:
         write_stdout(text, document=document)
     else:
         target.write(text)

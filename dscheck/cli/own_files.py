@@ -6,14 +6,21 @@ from pathlib import Path
 from dscheck.base.decoding import decoded
 
 _SAMPLE_BYTES = 1 << 16  # from each end of a file
-_BEGINNING_OF_REPORT = (
-    r'\{\s+"format": \d+,\s+"(?:dscheck|revision|verdict|outcome)": ',
-    r'\{\s+"\$schema": "[^"]+sarif[^"]+",[^}]+"name": "dscheck"',
-    r'<\?xml .*\n<(?:testsuites name|svg .*class)="dscheck"',
+_BEGINNING_OF_DIAGRAM = (
+    r'<\?xml .*\n<svg .*class="dscheck"',
     r"<!DOCTYPE html>\n(?:<.*\n)*<title>.*dscheck",
-    r"::(?:error|warning|notice) .*title=dscheck",
     r"sequenceDiagram\n",
     r".+ · .+\n(?:    .+\n)*\n    .*\n    .*[●◉│]",  # a diagram as text
+)
+_BEGINNING_OF_REPORT = (
+    *_BEGINNING_OF_DIAGRAM,
+    r'\{\s+"format": \d+,\s+"(?:dscheck|revision|verdict|outcome)": ',
+    r'\{\s+"\$schema": "[^"]+sarif[^"]+",[^}]+"name": "dscheck"',
+    r'<\?xml .*\n<testsuites name="dscheck"',
+    r"::(?:error|warning|notice) .*title=dscheck",
+    r"\nscenario \w+:",
+    r'\{\n"#meta": \{"format": "ITF", "format-description": "[^"]+"\},\n',  # Other tools indent, or add a source.
+    r'digraph .*\n  node \[shape=box, style=rounded, fontname="Helvetica"\];',
 )
 _SHIVIZ = re.escape(r"(?<host>[^\t\n]*)\t")
 _TOTALS = r"[\d,]+ (?:(?:trace|check|run)s?\b[^:\n]*: (?:\d|UNKNOWN)|files? could not be ).*\n"
@@ -27,6 +34,12 @@ def is_report(path: Path) -> bool:
     if any(re.match(pattern, head) for pattern in (*_BEGINNING_OF_REPORT, _SHIVIZ)):
         return True
     return re.search(rf"(?m)^{_TOTALS}\Z", tail) is not None
+
+
+def is_diagram(path: Path) -> bool:
+    """Return whether a file is a diagram or a page of dscheck."""
+    head, _ = _ends_of(path)
+    return any(re.match(pattern, head) for pattern in _BEGINNING_OF_DIAGRAM)
 
 
 def is_conversion(path: Path) -> bool:

@@ -3,7 +3,7 @@
 from html import escape
 
 from dscheck.report.diagrams.markup import escaped
-from dscheck.report.diagrams.picture import Figure, NothingToDraw
+from dscheck.report.diagrams.picture import Figure, NothingToDraw, figures_of
 from dscheck.report.diagrams.svg import svg_document
 from dscheck.report.diagrams.viewer.report_page import report_as_html
 from dscheck.report.sweeps.as_html import sweep_as_html
@@ -28,6 +28,8 @@ def mime_bundle(result: Report | TraceReport | SweepReport | Diagram) -> dict[st
         return {"text/plain": sweep_as_text(result), "text/html": _frame("tables and runs", sweep_as_html(result))}
     text = str(result) or (traces_as_text(result) if isinstance(result, TraceReport) else report_as_text(result))
     try:
+        if isinstance(result, Report):
+            figures_of(result)  # Without any, the page would only repeat the text.
         page = report_as_html(result)
     except NothingToDraw:
         page = ""

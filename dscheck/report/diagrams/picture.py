@@ -129,6 +129,15 @@ def _of_files(report: Report) -> Iterator[Figure]:
             yield from (run_figure(file, check, run) for run in (*check.closest, *check.witnesses))
 
 
+def figures_of_result(file: FileResult, result: CheckResult | BlockResult) -> Iterator[Figure]:
+    """Yield the figures of one check or block, beginning with the one that decides it."""
+    if isinstance(result, BlockResult):
+        yield from _of_block(file, result)
+        return
+    for run in (*deciding_first(result, result.counterexamples), *result.closest, *result.witnesses):
+        yield run_figure(file, result, run)
+
+
 def run_figure(file: FileResult, check: CheckResult, run: Counterexample) -> Figure:
     """Build the figure for one run of a check."""
     return replace(

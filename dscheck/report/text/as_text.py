@@ -133,6 +133,32 @@ def result_as_text(
     return "\n\n".join(["\n".join(shown), *pictures])
 
 
+def description_of(result: BlockResult | CheckResult) -> str:
+    """Say in a phrase why a result is not met, or else what it has expected."""
+    if isinstance(result, BlockResult):
+        return str(result.kind)
+    if not result.met:
+        return result.reason
+    run = deciding_run(result)
+    if run is not None and not run.shows:  # `MET` alone would read as "the protocol is correct".
+        return f"found the expected bug: {printable(violation_name(run))}"
+    return _expected(result)
+
+
+def detail_lines(file: FileResult, result: BlockResult | CheckResult) -> list[str]:
+    """Return what the text report says about a result, apart from its headline and its runs."""
+    options = TextOptions(details=True)
+    if isinstance(result, BlockResult):
+        from dscheck.report.text.blocks_as_text import block_lines
+
+        lines = list(block_lines(file, result, options))
+    else:
+        lines = list(_check_lines(file, result, (), options, ()))
+        if result.met is None:  # The description of a met check has the expectation, and so do the lines of a failure.
+            lines.insert(0, (None, _expected(result)))
+    return [text for _, text in (*lines, *_next_command(result, options))]
+
+
 def _closing_notes(file: FileResult, check: CheckResult, deferred: Sequence[str]) -> Iterator[str]:
     """Yield one paragraph with those notes of a check that are `deferred`, if it has any."""
     notes = [Qualifier("note", note) for note in check.notes if note in deferred]
@@ -145,9 +171,7 @@ def _check_headline(file: FileResult, check: CheckResult, name_width: int, style
     is_interrupted_violation = check.interrupted and status(check)[0] == "MET"
     run = deciding_run(check)
     if check.met is not False and not is_interrupted_violation:
-        description = _expected(check)
-        if check.met and run is not None and not run.shows:  # `MET` alone would read as "the protocol is correct".
-            description = f"found the expected bug: {printable(violation_name(run))}"
+        description = description_of(check) if check.met else _expected(check)
         return [headline(file, check, description, name_width=name_width, style=style)]
     left = LEFT + max(name_width, display_width(check.name)) + 2
     reason = check.reason if run is None else check.reason + uncounted_text(run)

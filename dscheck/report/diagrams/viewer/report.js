@@ -85,5 +85,6 @@
   }
   window.addEventListener("beforeprint", () => all(document, ".steps-panel").forEach((panel) => { panel.open = true; }));
   window.addEventListener("hashchange", followFragment);
+  for (const link of all(document, ".verdicts a")) link.onclick = () => document.querySelector(".page-controls").scrollIntoView();
   followFragment();
 })();

@@ -15,6 +15,7 @@ from dscheck.report.diagrams.layout import Layout, layout_of
 from dscheck.report.diagrams.markup import element, escaped
 from dscheck.report.diagrams.picture import Figure, Frame, NothingToDraw, figures_of
 from dscheck.report.diagrams.svg import drawing
+from dscheck.report.diagrams.viewer import check_summary
 from dscheck.report.diagrams.viewer.history_view import history_markup, timeline_data
 from dscheck.report.diagrams.viewer.run_view import (
     SOURCE_PANEL,
@@ -27,6 +28,7 @@ from dscheck.report.diagrams.viewer.run_view import (
     viewer_style,
 )
 from dscheck.report.diagrams.viewer.trace_summary import summary_markup, title_of
+from dscheck.report.text.as_text import summary_line
 from dscheck.report.text.reasons import contrast_reason, reason_parts
 from dscheck.report.text.run_ending import CYCLE_IS_FAIR, REPEATS, STOPS_BECAUSE, fairness_groups
 from dscheck.results.blame import cause_reasons
@@ -58,14 +60,26 @@ _NO_PREFACE = Preface()
 
 
 def report_as_html(report: Report | TraceReport) -> str:
-    """Render all diagrams of a report as one HTML page.
+    """Render the verdicts and the diagrams of a report as one HTML page.
 
     Raises:
-        NothingToDraw: the report has no diagram.
+        NothingToDraw: it is a report of traces, and has neither a diagram nor a reading to show.
     """
     if isinstance(report, TraceReport):
         return _page_of_traces(report)
-    return page(figures_of(report), report.version, interrupted=report.exit_code() == EXIT_INTERRUPTED)
+    return _page_of_checks(report)
+
+
+def _page_of_checks(report: Report) -> str:
+    """Put the verdicts before the diagrams. Both begin with the worst result."""
+    interrupted = report.exit_code() == EXIT_INTERRUPTED
+    shown = check_summary.shown_results(report)
+    figures = [figure for one in shown for figure in one.figures]
+    title = figures[0].title if len(shown) == len(figures) == 1 else summary_line(report)
+    preface = Preface(title, check_summary.summary_markup(report, shown), asset("verdicts.css"))
+    if not figures:
+        return page_without_diagrams(preface, report.version, interrupted=interrupted)
+    return page(figures, report.version, interrupted=interrupted, preface=preface)
 
 
 def _page_of_traces(report: TraceReport) -> str:
@@ -73,7 +87,7 @@ def _page_of_traces(report: TraceReport) -> str:
     interrupted = report.exit_code() == EXIT_INTERRUPTED
 
     def preface(omitted: int) -> Preface:
-        return Preface(title_of(report), summary_markup(report, omitted), asset("trace_summary.css"))
+        return Preface(title_of(report), summary_markup(report, omitted), asset("verdicts.css"))
 
     try:
         figures = figures_of(report)
