@@ -197,7 +197,7 @@ class TestOutputFile:
             code, out, err = dscheck("check", "x.dsc", "--format", form, "-o", file)
             assert (code, out) == (2, "")
             assert "error[DS0101]" in err
-            if form in {"junit", "sarif", "github"}:  # These formats include the diagnostics.
+            if form in {"junit", "sarif", "github", "html"}:  # These formats include the diagnostics.
                 assert "`leadr`" in file.read_text()
                 file.unlink()
             else:

@@ -591,7 +591,7 @@ def test_a_quiet_run_says_that_a_limit_stopped_the_search_for_vacuity(dscheck, w
     monkeypatch.setattr(
         RunningCheck,
         "follow_up",
-        lambda check, *goal: follow_up(replace(check, limits=replace(check.limits, max_states=1)), *goal),
+        lambda check, *goal, **_: follow_up(replace(check, limits=replace(check.limits, max_states=1)), *goal),
     )
     spec = "protocol P\nprocess A:\n    var x: 0..3 = 0\n    action up when x < 2:\n        x = x + 1\n"
     spec += "step grows: old(A.x) == 3 implies A.x == 0\n"

@@ -35,7 +35,7 @@ def test_a_saved_report_renders_like_the_original(form, saved, capsys):
     from_saved = capsys.readouterr().out
     assert run(["check", SPEC, "--check", "tied", "--format", form]) == 0
     at_once = capsys.readouterr().out
-    if form == "junit":  # It includes timings.
+    if form in {"junit", "html"}:  # They include timings.
         assert len(at_once) == len(from_saved)
     else:
         assert at_once == from_saved

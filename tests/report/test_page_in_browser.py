@@ -192,5 +192,5 @@ def test_the_page_refers_to_no_resource():
     """The page has no URL except a namespace, and its content security policy forbids loading resources."""
     html = report_as_html(SAMPLES["broken"])
     assert set(re.findall(r"https?://[^\s\"'<)]+", html)) == {"http://www.w3.org/2000/svg"}
-    assert not re.search(r"\b(?:src|href)\s*=|@import|url\(", html)
+    assert not re.search(r'\b(?:src|href)\s*=(?!"#)|@import|url\(', html)
     assert "default-src 'none'" in html
