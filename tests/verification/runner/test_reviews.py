@@ -167,7 +167,7 @@ VERDICTS = {
     "terms of entries": (
         Input("@1 a chose x in 1 ; @2 b chose x in 2", options={"words": {"{node} chose {entry} in {term}": "decide"}}),
         "unknown: part of an entry",
-        "accepted",
+        "unknown: unused statement",
     ),
     "skipped by a pattern": (
         Input(
