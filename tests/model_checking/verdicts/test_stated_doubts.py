@@ -61,7 +61,7 @@ def after_stopped_search(monkeypatch, spec, follow_up):
     found = check.follow_up(check.system)
     search = RunningCheck.follow_up
 
-    def stopped(*arguments):
+    def stopped(*arguments, **_):
         result = search(*arguments)
         outcomes = dict.fromkeys(result.outcomes, Outcome.UNKNOWN)
         return replace(result, end=SearchEnd.MAX_STATES, outcomes=outcomes, violations={})
@@ -99,7 +99,7 @@ final: A.flag
     check = running_check(spec)
     found = replace(check.follow_up(check.system), unexercised=(("deadlock", RUN_ENDS),))
     stopped = replace(found, outcomes={"deadlock": Outcome.UNKNOWN})
-    monkeypatch.setattr(RunningCheck, "follow_up", lambda *_: stopped)
+    monkeypatch.setattr(RunningCheck, "follow_up", lambda *_, **__: stopped)
     assert [warning.kind for warning in with_timed_ends(check, found).possible_vacuity] == ["unconfirmed"]
     midway = replace(check, system=replace(check.system, starts_midway=True))
     assert len(with_timed_ends(midway, found).notes) == len(found.notes) + 1

@@ -237,7 +237,7 @@ def test_a_fault_gets_a_warning_if_a_limit_stops_the_search_for_it(monkeypatch):
 def test_a_pass_says_so_if_a_limit_stops_the_search_for_a_branch(monkeypatch):
     follow_up = RunningCheck.follow_up
 
-    def limited(check, system, goal):
+    def limited(check, system, goal, **_):
         return follow_up(replace(check, limits=replace(check.limits, max_states=2)), system, goal)
 
     monkeypatch.setattr(RunningCheck, "follow_up", limited)
