@@ -98,7 +98,7 @@ _RENDERERS: dict[str, Callable[[RunReport], str]] = {
     metavar="DOUBT",
     help="Turn the doubt with this name, which an unknown result prints, into an assumption.",
 )
-@click.option("--strict", is_flag=True, help="Report runs that have a warning as unknown.")
+@click.option("--strict/--no-strict", help="Report runs that have a warning as unknown.")
 @with_options(*format_options(RUN_FORMATS, "runs", "junit.xml"))
 def run(file: str, verify_options: tuple[str, ...], *, form: str, output: str | None, opens: bool, **flags: Any) -> int:
     """Start a real program, inject faults into its nodes, and verify its log, until a run fails.

@@ -153,7 +153,7 @@ _CHECK_OPTIONS = (
         metavar="DOUBT",
         help="Turn the doubt with this name, which an unknown result prints, into an assumption.",
     ),
-    click.option("--strict", is_flag=True, help="Report an acceptance that has a warning as unknown."),
+    click.option("--strict/--no-strict", help="Report an acceptance that has a warning as unknown."),
 )
 _RUN_OPTIONS = (
     click.option("--gaps", is_flag=True, help="Events may be missing anywhere, as in a sampled log."),

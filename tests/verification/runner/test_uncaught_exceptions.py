@@ -86,3 +86,5 @@ def test_doubt_is_in_every_format():
 def test_strict_in_pyproject_applies_to_logs():
     Path("pyproject.toml").write_text("[tool.dscheck]\nstrict = true\n", "utf-8")
     assert defaults_for(verify) == {"strict": "True"}
+    context = verify.make_context("verify", ["run.log", "--no-strict"], default_map=defaults_for(verify))
+    assert context.params["strict"] is False
