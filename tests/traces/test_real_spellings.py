@@ -88,3 +88,16 @@ def test_transaction_could_have_returned_its_own_steps():
         ]
     (finding,) = dscheck.verify(history, checks=["linearizability"], order="total").traces[0].findings
     assert "expected [['r', 'x', 1], ['r', 'y', 1]]" in finding.reason
+
+
+@pytest.mark.parametrize("meaning", ["decide", "apply"])
+@pytest.mark.parametrize(
+    ("entries", "expected"),
+    [(("3.0", "4.0"), "accepted"), (("3.0", "5.0"), "rejected"), (("3.0", "4"), "rejected"), (("3.0",), "rejected")],
+)
+def test_whole_column_of_entries_may_be_floats(tmp_path, meaning, entries, expected):
+    def table(node, values):
+        return ["node,event,index,entry", *(f"{node},store,{at},{value}" for at, value in enumerate(values, 1))]
+
+    files = {"one.csv": table("one", "34"), "two.csv": table("two", entries)}
+    assert outcome(tmp_path, files, words={"store": meaning}) == expected

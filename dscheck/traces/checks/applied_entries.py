@@ -86,9 +86,8 @@ class _Applications(StatedColumns):
         self.is_stated = has_meaning(trace, APPLY)
         self.is_printed = self.is_stated or not is_exact(trace)
         super().__init__(trace, marks_of_meaning(trace, APPLY) if self.is_stated else _with_entries(trace, faults))
-        self.entries, self.logged_indices = (
-            self.column(stated_key(key) if self.is_stated else key) for key in (ENTRY, INDEX)
-        )
+        self.entries = self.entry_column(stated_key(ENTRY) if self.is_stated else ENTRY)
+        self.logged_indices = self.column(stated_key(INDEX) if self.is_stated else INDEX)
         self.indices, self.numbers = ranked(self.logged_indices)
         groups = self.values(stated_key(APPLY.scope))
         if packed(trace.events).marks("group").any():

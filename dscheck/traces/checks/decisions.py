@@ -34,7 +34,7 @@ class Decisions(StatedColumns):
         super().__init__(trace, marks_of_meaning(trace, DECIDE))
         self._trace = trace
         self._faults = faults
-        self.entries = self.column(stated_key(ENTRY))
+        self.entries = self.entry_column(stated_key(ENTRY))
         self.logged_indices = self.column(stated_key(INDEX))
         self.groups = converted(self.column(stated_key(DECIDE.scope)), text_of)  # A log may write both 1 and "1".
         self.instances, self.numbers = ranked(self.logged_indices)

@@ -13,7 +13,7 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import CodedColumn, Numbering, packed
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.events.stated_values import integer_in, text_of
+from dscheck.traces.events.stated_values import integer_in, text_of, without_zero_fraction
 
 _OWN_KEYS = frozenset({str, int, type(None)})  # As keys of a dict, 1.0 and True would be 1.
 
@@ -41,6 +41,22 @@ class StatedColumns:
     def column(self, key: str) -> CodedColumn:
         """Return the same as codes."""
         return coded(self.values(key))
+
+    def entry_column(self, key: str) -> CodedColumn:
+        """Like `column`, but read `10.0` as `10` at a node whose entries all have that form, unlike those of another.
+
+        pandas writes a column of integers so if it has a gap. A single `1.0` may be a version, and stays.
+        """
+        column = self.column(key)
+        is_float = np.fromiter((without_zero_fraction(one) is not one for one in column.table), bool, len(column.table))
+        if is_float.all() or not is_float.any():
+            return column
+        has_entry = column.codes >= 0
+        nodes, codes = self.nodes.codes[has_entry], column.codes[has_entry]
+        has_floats = varying(nodes, codes, len(self.nodes.table))
+        has_floats[nodes[~is_float[codes]]] = False
+        rows = zip(column.values(), has_floats[self.nodes.codes].tolist(), strict=True)
+        return coded([without_zero_fraction(entry) if is_of_floats else entry for entry, is_of_floats in rows])
 
 
 def coded(values: Sequence[Any]) -> CodedColumn:
