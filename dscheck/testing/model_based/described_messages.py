@@ -1,7 +1,8 @@
 """Reads the messages that an implementation has sent, through its adapter's `sent` and `describe`.
 
 An entry `("Node[0]", "Node[1]", data)` whose `data` is described as `{"message": "Vote", "args": {"term": 1, "id": 7}}`
-matches the spec's `Vote(1)` between those processes. Fields that only one side has, such as `id`, are not compared.
+matches the spec's `Vote(1)` between those processes. Fields that the spec lacks, such as `id`, are not compared.
+Nor are those that `describe` always omits. One that it omits only at times must then be empty in the spec.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -15,12 +16,11 @@ from dscheck.conformance.constraints import Ends, MessagePattern, ends_of
 from dscheck.conformance.name_matching import match_nodes, messages_named, without_module
 from dscheck.conformance.step_matcher import StepMatcher
 from dscheck.model_checking.engines.recordable_steps import Process
-from dscheck.model_checking.model import domains
 from dscheck.model_checking.semantics.step import EvaluatedNote
 from dscheck.test_generation.labelled import SpecRuns
-from dscheck.testing.assumption_log import log_assumptions, retract_assumption
+from dscheck.testing.assumption_log import log_assumptions
 from dscheck.testing.model_based.awaiting import AdapterLoop
-from dscheck.testing.model_based.int_enums import with_enum_names
+from dscheck.testing.model_based.declared_fields import DeclaredFields
 from dscheck.testing.model_based.roles import WrongAdapter
 from dscheck.traces.events.recorded_values import plain, text_of
 
@@ -39,13 +39,13 @@ class DescribedMessage:
 
     ends: Ends
     kind: str
-    fields: Mapping[str, Any]
+    fields: DeclaredFields
     data: Any
 
     @property
     def pattern(self) -> MessagePattern:
         """The message in the form that the matcher compares."""
-        return MessagePattern(frozenset({self.kind}), self.fields, None, is_send=True)
+        return _pattern(self.kind, self.fields.values)
 
 
 class MessageReader:
@@ -59,6 +59,8 @@ class MessageReader:
     def __init__(self, runs: SpecRuns, loop: AdapterLoop) -> None:
         self.matcher = _matcher(runs)
         self.ignored: list[Any] = []
+        self._given: set[str] = set()
+        self._withheld: dict[str, str] = {}  # by the path of a field, the first message that lacks its value
         self._system = runs.system
         self._loop = loop
         self._adapter_name = type(loop.adapter).__name__
@@ -102,13 +104,30 @@ class MessageReader:
         """Return whether a message of the implementation may be one that the spec sends."""
         return message.ends == ends_of(note) and self.matcher.is_message(message.pattern, note.message, message.ends)
 
+    def withheld_field(self, sent: Sequence[DescribedMessage], expected: Sequence[EvaluatedNote]) -> str:
+        """Note the omitted fields of matching messages. Name one that has had a value, and also lacked a needed one.
+
+        These may come in either order, since only a message with the field shows that the code sends it.
+        """
+        for message in sent:
+            self._given |= message.fields.given
+            partners = [note for note in expected if self.matches(message, note)]
+            for path, may_be_empty in message.fields.omitted.items():
+                if may_be_empty:
+                    pattern = _pattern(message.kind, message.fields.with_empty(path))
+                    if any(self.matcher.is_message(pattern, note.message, message.ends) for note in partners):
+                        continue
+                    self._withheld.setdefault(path, self.spec_text(partners[0]))
+                log_assumptions([f"`{path}` is not compared where `describe` of {self._adapter_name} omits it."])
+        return next((f"`{path}` in {text}" for path, text in self._withheld.items() if path in self._given), "")
+
     def different_fields(self, message: DescribedMessage, note: EvaluatedNote) -> Iterator[str]:
         """Name the fields in which two messages of one kind differ."""
         return (mismatch.what for mismatch in self.matcher.differences(message.pattern, note.message, message.ends))
 
     def text(self, message: DescribedMessage) -> str:
         """Format a message of the implementation: `Vote(term = 1) from Node[0] to Node[1]`."""
-        fields = {name: text_of(value) for name, value in message.fields.items()}
+        fields = {name: text_of(value) for name, value in message.fields.values.items()}
         return self._text(message.kind, fields, message.ends)
 
     def spec_text(self, note: EvaluatedNote) -> str:
@@ -132,7 +151,7 @@ class MessageReader:
             )
         return self._processes[name]
 
-    def _contents(self, described: object) -> tuple[str, dict[str, Any]]:
+    def _contents(self, described: object) -> tuple[str, DeclaredFields]:
         """Return the kind and the fields for a result of `describe`."""
         malformed = WrongAdapter(
             f"`describe` of {self._adapter_name} returned {described!r}; "
@@ -147,50 +166,16 @@ class MessageReader:
             raise malformed
         kinds = messages_named(without_module(name), self.matcher.kinds)
         if len(kinds) != 1:
-            return name, {}
+            return name, DeclaredFields({}, {}, name)
         (kind,) = kinds
         declared = self.matcher.kinds[kind].declared_fields
         by_position = {str(position): field for position, (field, _) in enumerate(declared)}
         named = {by_position.get(str(key), str(key)): value for key, value in (arguments or {}).items()}
-        return kind, deepcopy(dict(self._declared_fields(named, dict(declared), kind)))
+        return kind, DeclaredFields(named, dict(declared), kind)
 
-    def _declared_fields(
-        self, given: Mapping[Any, Any], declared: Mapping[str, domains.Domain], path: str
-    ) -> Iterator[tuple[str, Any]]:
-        """Yield the given fields that a message or record of the spec has. Log those that are missing."""
-        for field, domain in declared.items():
-            note = f"`{path}.{field}` is not compared, because `describe` of {self._adapter_name} omits it."
-            parts = [key for key in given if str(key).startswith(f"{field}.")]  # such as `entry.term`
-            if field in given or parts:
-                retract_assumption(note)
-            else:
-                log_assumptions([note])
-            yield from ((key, given[key]) for key in parts)
-            if field in given:
-                yield field, with_enum_names(self._declared_part(given[field], domain, f"{path}.{field}"), domain)
 
-    def _declared_part(self, given: Any, domain: domains.Domain, path: str) -> Any:
-        """Return a value without the fields that the spec's records lack, at any depth."""
-        value = plain(given)
-        match domain, value:
-            case domains.Optional(inner), _:
-                return self._declared_part(given, inner, path)
-            # An object with none of the fields is a variant or a mistake, which the matcher tells apart.
-            case domains.Record(_, fields), Mapping() if not value or not value.keys().isdisjoint(dict(fields)):
-                return dict(self._declared_fields(value, dict(fields), path))
-            case domains.Map(_, inner), Mapping():
-                return {key: self._declared_part(item, inner, path) for key, item in value.items()}
-            case domains.Set(inner) | domains.Bag(inner), set() | frozenset():
-                return [self._declared_part(item, inner, path) for item in value]
-            case domains.Set(inner) | domains.Bag(inner) | domains.List(inner) | domains.Map(
-                _, inner
-            ), list() | tuple():
-                return [self._declared_part(item, inner, path) for item in value]
-            case domains.Record() | domains.Tuple() as whole, list() | tuple():
-                parts = domains.inner_domains(whole)
-                if len(parts) == len(value):
-                    return [self._declared_part(item, part, path) for item, part in zip(value, parts, strict=True)]
-        return given
+def _pattern(kind: str, fields: Mapping[str, Any]) -> MessagePattern:
+    return MessagePattern(frozenset({kind}), fields, None, is_send=True)
 
 
 def copy_of(data: Any) -> Any:

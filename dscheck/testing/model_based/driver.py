@@ -25,7 +25,7 @@ from dscheck.testing.model_based.awaiting import AdapterLoop
 from dscheck.testing.model_based.described_messages import DescribedMessage, MessageReader
 from dscheck.testing.model_based.drivable_steps import AnotherWay
 from dscheck.testing.model_based.int_enums import has_int_enum, with_enum_names
-from dscheck.testing.model_based.mailbox import Mailbox
+from dscheck.testing.model_based.mailbox import Mailbox, sends_of
 from dscheck.testing.model_based.network_choices import network_choices, starting_states
 from dscheck.testing.model_based.quorum_votes import QuorumVotes
 from dscheck.testing.model_based.refusals import Refusals
@@ -39,6 +39,7 @@ from dscheck.traces.recorder import save_trace
 MAX_CANDIDATE_STATES = 20_000
 _BOUND_HELP = "help: if a part of the guard only bounds the model, move it to a `require` in the body"
 _BUFFER_HELP = "help: if the code rightly keeps or answers such a message, take the handler out of `refuses`"
+_OMISSION_HELP = "help: an omitted field counts as none, 0, false or empty; if it means more, let `describe` fill it in"
 _REPAIR_SPEC = (
     "`dscheck check` shows the failure. Repair the spec; if it only outgrows a bound of the model, add a `require`"
 )
@@ -497,6 +498,9 @@ class Driver:
             rows, advice = mailbox.difference(sent, (step for _, step in ways))
             heading = f"the implementation sends other messages than {self.runs.system.protocol} {when}"
             raise self._deviation(f"{heading}\n{_table(rows)}{self._log.history()}\n{advice}".rstrip())
+        if withheld := mailbox.reader.withheld_field(sent, [note for _, step in agreeing for note in sends_of(step)]):
+            heading = f"the implementation omits {withheld}, but has that field in other messages"
+            raise self._deviation(f"{heading}{self._log.history()}\n{_OMISSION_HELP}")
         mailbox.follow(sent, [step for _, step in agreeing])
         return agreeing
 

@@ -48,7 +48,7 @@ class RunLog:
             other: dict[str, Any] = {"message": message.kind}
             if step is not None and step.node == sender:
                 other["step"] = step.other["step"]
-            self._add_event(Event(sender, 0, "send", peer=receiver, arguments=message.fields, other=other))
+            self._add_event(Event(sender, 0, "send", peer=receiver, arguments=message.fields.values, other=other))
 
     def add_refusal(self, label: Label) -> None:
         """Record a forbidden call that was refused. It appears only in the history."""

@@ -162,6 +162,23 @@ def test_omitted_fields_and_unobserved_variables_are_named(spec):
     assert {note.split("`")[1] for note in partial} == {"A.asked", "Ask.entry.tags"}
 
 
+def without_n(value):
+    return lambda messages: [
+        (sender, to, {key: item for key, item in data.items() if (key, item) != ("n", value)})
+        for sender, to, data in messages
+    ]
+
+
+@pytest.mark.parametrize("numbers", [(0, 1, 2), (2, 1, 0)])
+def test_a_field_that_only_some_messages_omit_must_be_empty(spec, numbers):
+    steps = [f"A ask (n = {n})" for n in numbers]
+    with collecting() as notes:
+        dscheck.drive(Ping("ask", without_n(0)), spec, steps)
+    assert not any("Ask.n" in note for note in notes)
+    with pytest.raises(Deviation):
+        dscheck.drive(Ping("ask", without_n(2)), spec, steps)
+
+
 @pytest.mark.second_tier
 @pytest.mark.parametrize("case", ["extra", "field", "nested field", "twice", "early delivery"])
 def test_the_saved_trace_has_the_sends(spec, tmp_path, case):
