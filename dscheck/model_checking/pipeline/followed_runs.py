@@ -16,7 +16,6 @@ from heapq import heappop, heappush
 from itertools import count, islice
 from typing import NamedTuple
 
-from dscheck.model_checking.engines.recordable_steps import Steps
 from dscheck.model_checking.engines.thresholds import FOLLOWED_STATES
 from dscheck.model_checking.model.domains import Domain, List, Map, Message, Optional, Record, Tuple, Value
 from dscheck.model_checking.model.layout import State, layout_of
@@ -26,7 +25,13 @@ from dscheck.model_checking.search.exploration import Violation
 from dscheck.model_checking.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.model_checking.semantics.normalise import normalise
 from dscheck.model_checking.semantics.replay import Schedule, ScheduledStep, replay
-from dscheck.model_checking.semantics.step import EvaluatedNote, Transition, initial_notes, initial_states
+from dscheck.model_checking.semantics.step import (
+    EvaluatedNote,
+    Transition,
+    initial_notes,
+    initial_states,
+    rule_transitions,
+)
 
 _UNGUIDED = frozenset({"expiry", "hold", "discard", "observation"})  # Those of a guide say nothing about an exact run.
 _FORCED = _UNGUIDED | {"timeout", "resume"}
@@ -82,7 +87,6 @@ class Guide:
         """Yield runs to a run-time error, or to a violation of an invariant or a step property of the exact system."""
         layout = layout_of(exact)
         forced = {number for number, rule in enumerate(exact.rules) if self._may_intervene(exact, rule)}
-        steps = Steps(exact)
         serial = count()
         starts = (normalise(layout, state) for state in initial_states(exact)[0])
         queue = [_Node(0, 0, next(serial), 0, 0, state, Schedule(state)) for state in starts]
@@ -93,7 +97,7 @@ class Guide:
                 continue
             seen.add((node.taken, node.state))
             poll()
-            for step, advances in self._next_steps(steps, node, forced):
+            for step, advances in self._next_steps(exact, node, forced):
                 after = None if step.successor is None else normalise(layout, step.successor)
                 last = ScheduledStep(step.rule, after, failed=step.failed)
                 schedule = Schedule(node.schedule.initial, (*node.schedule.steps, last))
@@ -120,18 +124,16 @@ class Guide:
         has_delay = exact.timing is not None and exact.timing.durations.delay is not None
         return rule.kind in _FORCED or (has_delay and rule.kind in _FORCED_BY_DELAYS)
 
-    def _next_steps(self, steps: Steps, node: _Node, forced: set[int]) -> Iterator[tuple[Transition, bool]]:
+    def _next_steps(self, exact: System, node: _Node, forced: set[int]) -> Iterator[tuple[Transition, bool]]:
         """Yield each step that may come next, and whether it is that of the guide."""
-        exact = steps.system
         wanted = self._labels[node.taken] if node.taken < len(self._labels) else None
         for number, rule in enumerate(exact.rules):
             is_wanted = wanted is not None and _identity(rule) == wanted.rule
             is_forced = number in forced and not (rule.kind == "observation" and wanted)
             if not (is_wanted or is_forced):
                 continue
-            for step in steps.of_rule(number, node.state, {}):
-                # A step that fails has no label.
-                advances = is_wanted and (step.failed is not None or _label(exact, step) == wanted)
+            for step in rule_transitions(exact, number, node.state):
+                advances = is_wanted and _label(exact, step) == wanted
                 if advances or (is_forced and (rule.kind not in _RESENDING or self._resends(node, step))):
                     yield step, advances
 

@@ -22,6 +22,8 @@ def witness_of_walks(system: System, goal: Property, depth: int, memory: int) ->
     Raises:
         Refused: The native interpreter is unavailable or has reached a limit.
     """
+    if system.tallies:  # Shortening compiles the steps to Python, which can take minutes for a timed quorum.
+        return None
     denial = replace(system, properties=(Property(goal.name, "invariant", negation(goal.condition)),))
     initial, _ = InterpreterStepper(denial, Formulas()).initial()
     batches = islice(walks(denial, initial, depth, 0, FAILURES, memory), WITNESS_BATCHES)
