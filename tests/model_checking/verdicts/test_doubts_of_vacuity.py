@@ -224,6 +224,7 @@ OPERANDS = {
     "or": (DEAD_STEP + KEPT + "w.st != done or w.saved", 3),
     "last of three": (DEAD_STEP + KEPT + "w.saved or w.tries > 0 or w.st != done", 3),
     "not and": (DEAD_STEP + KEPT + "not (w.st == done and not w.saved)", 3),
+    "the other values": (DEAD_STEP + KEPT + "w.st == idle or w.saved or w.st == busy", 3),
     "dead branch": (DEAD_BRANCH + KEPT + "w.st != done or w.saved", 3),
     "live, beside a dead step": (LIVE + DEAD_FAILURE + KEPT + "w.st != done or w.saved", 0),
     "not exists": (
@@ -237,12 +238,17 @@ OPERANDS = {
     "permitted ends": (LIVE + DEAD_FAILURE + "final: forall w in Worker: w.st == done or w.st == failed", 0),
     "switched off": (DEAD_STEP + KEPT + "(FAST or w.st != done or w.saved) and (w.st == idle) == (w.peer == none)", 0),
     "undefined": (LIVE + DEAD_FAILURE + KEPT + "w.peer == none or w.peer.st == busy or w.saved", 0),
+    "the other values, live": (LIVE + DEAD_FAILURE + KEPT + "w.st == idle or w.st == busy or w.saved", 0),
+    "ends, in parts": (
+        LIVE + DEAD_FAILURE + "final: forall w in Worker: w.st == done or w.st == failed or w.tries > 0",
+        0,
+    ),
     "harmless value": (RETRY + DEAD_FAILURE + KEPT + "w.st != done or w.saved", 0),
 }
 
 
 @pytest.mark.parametrize(
-    "case", [*list(OPERANDS)[:5], *(pytest.param(case, marks=pytest.mark.second_tier) for case in list(OPERANDS)[5:])]
+    "case", [*list(OPERANDS)[:6], *(pytest.param(case, marks=pytest.mark.second_tier) for case in list(OPERANDS)[6:])]
 )
 def test_an_operand_that_dead_code_leaves_decisive_is_a_doubt(case):
     text, exit_code = OPERANDS[case]

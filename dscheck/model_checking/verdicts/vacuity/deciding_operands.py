@@ -5,7 +5,8 @@
 
 This is `w.st == done implies w.saved` in other words, as is `not (w.st == done and not w.saved)`. But such a formula
 does not say which operand is its premise, and a correct design may well keep one of them true. So the doubt also needs
-a step that never runs and could have made the operand false.
+a step that never runs and could have made the operand false. Operands that read the same variables also count as
+one, since `w.st == idle or w.st == busy` is another way to write `w.st != done`.
 
 A branch that never runs is often defensive, as in `if st == idle: st = error`. It counts only if it also reads or
 assigns a variable of the other operands, as `if saved: st = done` does.
@@ -13,6 +14,7 @@ assigns a variable of the other operands, as `if saved: st = done` does.
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import reduce
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.record import record
@@ -43,13 +45,12 @@ class _Operand:
     """An operand of an `or` that a property asserts.
 
     Attributes:
-        written: the expression in the spec. It decides the formula if it has the value `truth`.
-        decides: the formula that it has this value, inside the quantifiers and left sides that enclose the `or`.
+        written: its expressions in the spec, mostly one. Each comes with the value by which it decides the formula.
+        decides: the formula that one has that value, inside the quantifiers and left sides that enclose the `or`.
         reads: its variables.
     """
 
-    written: Expression
-    truth: bool
+    written: tuple[tuple[Expression, bool], ...]
     decides: Expression
     reads: frozenset[str]
 
@@ -111,7 +112,8 @@ def _disjunctions(system: System, formula: Expression, *, truth: bool) -> Iterat
             yield from _disjunctions(system, left, truth=truth)
             yield from _disjunctions(system, right, truth=truth)
         case Connective("and" | "or") if formula.span:  # Generated ones have none.
-            yield list(_operands(system, formula, truth=truth))
+            operands = list(_operands(system, formula, truth=truth))
+            yield [*operands, *_joined(operands)]
 
 
 def _operands(system: System, formula: Expression, *, truth: bool) -> Iterator[_Operand]:
@@ -122,7 +124,16 @@ def _operands(system: System, formula: Expression, *, truth: bool) -> Iterator[_
             yield from _operands(system, left, truth=truth)
             yield from _operands(system, right, truth=truth)
         case _:
-            yield _Operand(formula, truth, formula if truth else negation(formula), read_by(system, formula))
+            yield _Operand(((formula, truth),), formula if truth else negation(formula), read_by(system, formula))
+
+
+def _joined(operands: list[_Operand]) -> Iterator[_Operand]:
+    """Yield one operand for several that read the same variables, if the formula also has others."""
+    for reads in dict.fromkeys(one.reads for one in operands):
+        alike = [one for one in operands if one.reads == reads]
+        if 1 < len(alike) < len(operands):
+            decides = reduce(lambda left, right: Connective("or", left, right, BOOL), (one.decides for one in alike))
+            yield _Operand(tuple(part for one in alike for part in one.written), decides, reads)
 
 
 def _dead_writes(system: System, exploration: Exploration, dead_lines: set[int]) -> Iterator[_DeadWrite]:
@@ -195,7 +206,11 @@ def _with_doubt(
 
 
 def _claim(system: System, prop: Property, operand: _Operand) -> str:
-    span = operand.written.span
-    subject = f"`{system.source.words(span)}`" if span else "one operand"
-    value = "true" if operand.truth else "false"
-    return f"{subject} is {value} wherever a run ends" if prop.kind == "final" else f"{subject} is always {value}"
+    parts = [
+        (f"`{system.source.words(part.span)}`" if part.span else "one operand", "true" if truth else "false")
+        for part, truth in operand.written
+    ]
+    if len(parts) == 1 and prop.kind != "final":
+        return " is always ".join(parts[0])
+    where = "wherever a run ends" if prop.kind == "final" else "in every state"
+    return f"{' or '.join(map(' is '.join, parts))} {where}"
