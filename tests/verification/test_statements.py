@@ -12,6 +12,7 @@ from dscheck.fault_injection.judging.coverage import _common_doubts
 from dscheck.run_results.runs import RunDoubt
 from dscheck.traces.events.stated_meanings import MEANINGS
 from dscheck.traces.statements import Ledger, Statement, Use, unused_statements
+from tests.support.fixtures.tiered_cases import default, tiered
 from tests.support.generators import stated_cells
 
 CELLS = {f"{name} by {route}": (route, cases) for name, route, cases in stated_cells.cells()}
@@ -152,3 +153,31 @@ def test_key_leader_of_a_follower_counts_if_it_is_named_like_a_node(first, secon
     assert dscheck.verify("run.log").exit_code() == code
     if code:
         assert dscheck.verify("run.log", fields={"leader": "null"}).ok
+
+
+@pytest.mark.parametrize(
+    ("story", "code"),
+    tiered(
+        [
+            default("a leader 1, c follower 1 a, c follower 2 a, b leader 2", 3),
+            ("a leader 1, c follower 1 a, c follower 2 a, b leader 3", 0),
+            ("a leader 1, a follower 2 a, b leader 2", 3),
+            ("a leader 1, b leader 2, a follower 1 b", 3),
+            ("a leader 1, b leader 2, c follower 1 b", 1),
+            ("a leader 1, b leader 2, c follower 2 a", 1),
+            ("b leader 1, c follower 1 b, c follower 2 a, c follower 3 a, b leader 3", 1),
+            ("a leader 1, c follower 1 a, c follower 2 a, b leader 2, d leader 2", 1),
+        ]
+    ),
+)
+def test_follower_that_may_name_the_leader_of_another_term_proves_nothing(story, code):
+    rows = [zip(("node", "role", "term", "leader"), step.split(), strict=False) for step in story.split(", ")]
+    Path("run.log").write_text("".join(" ".join(map("=".join, row)) + "\n" for row in rows), "utf-8")
+    assert dscheck.verify("run.log").exit_code() == code
+
+
+@pytest.mark.parametrize(("successor", "code"), tiered([("b", 0), default("c", 3)]))
+def test_follower_without_a_term_reports_no_leader_of_its_earlier_term(successor, code):
+    Path("run.log").write_text(f"a leads term 1\nb leads term 2\na yields to {successor}\n", "utf-8")
+    words = {"{node} leads term {term}": "leader", "{node} yields to {leader}": "follower"}
+    assert dscheck.verify("run.log", words=words).exit_code() == code

@@ -78,6 +78,7 @@ class Status(NamedTuple):
         reported: the node that the event names as the leader.
         is_heard: the term is that of a message or of a log entry: the event has no role, and names another node
             or an index.
+        may_be_outdated: `reported` may be the leader of an earlier or a later term than `term`.
     """
 
     at: int
@@ -88,6 +89,7 @@ class Status(NamedTuple):
     synonym: str
     reported: str | None
     is_heard: bool
+    may_be_outdated: bool = False
 
 
 @record
@@ -129,6 +131,7 @@ class Election:
     Attributes:
         nodes: the nodes that record a role or a term.
         reports: the first event that names each leader of each term.
+        outdated_reports: likewise, for the events that may name the leader of another term.
         falls: pairs of consecutive terms of a node, of which the second is smaller.
         infers_terms: a leader's role without a term was given the last term of its node.
         hears_earlier_terms: some heard term is lower than the node's own term. That does not count as a fall.
@@ -139,6 +142,7 @@ class Election:
     nodes: set[str] = field(default_factory=set)
     leaderships: list[Leadership] = field(default_factory=list)
     reports: dict[tuple[str, int | None], Status] = field(default_factory=dict)
+    outdated_reports: dict[tuple[str, int | None], Status] = field(default_factory=dict)
     falls: list[tuple[Status, Status]] = field(default_factory=list)
     infers_terms: bool = False
     hears_earlier_terms: bool = False
@@ -161,8 +165,6 @@ def statuses_in(trace: Trace) -> list[Status]:
         Status(at, node, role, term, None, "", None if leader is None else _reported(leader, nobody), False)
         for at, node, role, term, leader in zip(positions.tolist(), nodes, roles, terms, leaders, strict=True)
     ]
-    if events.with_other_fields([FOLLOWED]).any():
-        statuses = _with_followed_leaders(statuses, events.field_values(FOLLOWED)[positions], columns_of(trace).nodes)
     # Only an event with a further field, such as `shard=2`, has to be built.
     has_details = events.marks("other") & ~events.marks("role")
     has_details |= events.with_other_fields((*GROUP_SYNONYMS, *_OF_LOGGER))
@@ -174,6 +176,8 @@ def statuses_in(trace: Trace) -> list[Status]:
     for rank, one in zip(ranks.tolist(), detailed, strict=True):
         group, synonym = group_of(one)
         statuses[rank] = statuses[rank]._replace(group=group, synonym=synonym, is_heard=_is_heard(one, peer_keys))
+    if events.with_other_fields([FOLLOWED]).any():
+        statuses = _with_followed_leaders(statuses, events.field_values(FOLLOWED)[positions], columns_of(trace).nodes)
     return statuses
 
 
@@ -192,10 +196,41 @@ def _with_followed_leaders(statuses: list[Status], logged: Iterable[object], nod
     leaders = {name: own[0] for name, own in options.items() if len(own) == 1 and len(nodes) > 1}
     if leaders:
         leaders |= {name: name for name, own in options.items() if not own}
+    reports = {rank: leaders[name] for rank, name in followed.items() if name in leaders}
+    outdated = set(_of_other_terms(statuses, reports))
     return [
-        status._replace(reported=leaders[followed[rank]]) if followed.get(rank) in leaders else status
+        status._replace(reported=reports[rank], may_be_outdated=rank in outdated) if rank in reports else status
         for rank, status in enumerate(statuses)
     ]
+
+
+def _of_other_terms(statuses: Sequence[Status], reports: Mapping[int, str]) -> Iterator[int]:
+    """Yield the ranks of the reports whose term and leader may have been updated at different moments.
+
+    Many Raft programs keep their variable `leader` when a vote raises the term, or log a step-down with the old term:
+
+        node=c role=follower term=2 leader=a    c has followed a in term 1, and a has logged that it leads that term
+        node=a role=follower term=1 leader=b    a has led term 1, and b logs that it leads a later one
+    """
+    led: dict[tuple[str, str | None], set[int]] = {}  # the terms, by node and group
+    for status in statuses:
+        if status.term is not None and status.role is not None and may_lead(status.role, {}):
+            led.setdefault((status.node, status.group), set()).add(status.term)
+    last_led = {member: max(terms) for member, terms in led.items()}
+    known: dict[tuple[str, str | None], str] = {}  # the last leader of each node and group that has confirmed it
+    for rank, status in enumerate(statuses):
+        member, term = (status.node, status.group), status.term
+        if term is None:
+            continue
+        if rank not in reports:
+            if term in led.get(member, ()):
+                known[member] = status.node
+        elif term in led.get((leader := reports[rank], status.group), ()):
+            known[member] = leader
+        else:
+            is_successor = term in led.get(member, ()) and last_led.get((leader, status.group), term) > term
+            if is_successor or known.get(member) == leader:
+                yield rank
 
 
 def _is_heard(event: Event, peer_keys: Sequence[str]) -> bool:
@@ -388,7 +423,8 @@ class _Node:
         if resigns and not was_leading:
             election.resigning.add(self.name)
         if status.reported is not None:
-            election.reports.setdefault((status.reported, status.term), status)
+            reports = election.outdated_reports if status.may_be_outdated else election.reports
+            reports.setdefault((status.reported, status.term), status)
         if status.is_heard:
             election.hears_earlier_terms |= _term_of(status) < _term_of(self._terms.get(group, status))
             self._heard[group] = max(status, self._heard.get(group, status), key=_term_of)

@@ -500,7 +500,8 @@ class _Checker:
 
     def omissions(self) -> Iterator[Omission]:
         """Yield the reasons why the absence of a violation does not justify an acceptance."""
-        for find in (self._missing_term, self._unclear_term, self._unrecorded_leader, self._untimed_lease):
+        of_reports = (self._unrecorded_leader, self._outdated_report)
+        for find in (self._missing_term, self._unclear_term, *of_reports, self._untimed_lease):
             if omission := next(filter(None, map(find, self._checked)), None):
                 yield omission
         yield from filter(None, (self._leadership_before_trace(), self._unread_group()))
@@ -567,6 +568,25 @@ class _Checker:
                 place = self._trace.events[status.at].place
                 reason = f"{status.node} follows {node} ({place}), but the trace does not show when {node} led."
                 return Omission(FindingKind.UNKNOWN_START, reason, f"Include the log of {node}.", place=place)
+        return None
+
+    def _outdated_report(self, election: Election) -> Omission | None:
+        """Find a follower that names a second leader of its term, but may mean the leader of another term."""
+        if not election.outdated_reports:
+            return None
+        leaders = {term: node for node, term in election.reports} | {one.term: one.node for one in election.leaderships}
+        for (node, term), status in election.outdated_reports.items():
+            if (other := leaders.setdefault(term, node)) != node:
+                place = self._trace.events[status.at].place
+                reason = (
+                    f"{status.node} follows {node} in term {term} ({place}), whose leader is {other}. "
+                    f"But {node} leads another term, which the line may mean."
+                )
+                remedy = (
+                    "If it names the leader of its own term, log that as `reported_leader`. "
+                    "Otherwise pass --field leader=null, or skip it with `{_}`."
+                )
+                return Omission(FindingKind.UNCLEAR_READING, reason, remedy, Cause.AMBIGUOUS, place)
         return None
 
     def _leadership_before_trace(self) -> Omission | None:

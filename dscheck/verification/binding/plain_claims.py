@@ -11,7 +11,7 @@ from typing import Any
 
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import CRASH, Fact, Trace, marks_observation
+from dscheck.traces.events.event import CRASH, FOLLOWED, Fact, Trace, marks_observation
 from dscheck.traces.events.header_fields import GUESSED_ORDER, STATED_ORDER, has_mark, header_with_field, is_plain
 from dscheck.traces.events.packed_events import CodedColumn, SharedFields, packed
 from dscheck.traces.events.stated_meanings import STATED_MEANINGS
@@ -131,7 +131,10 @@ def _without_idle_steps(trace: Trace) -> Trace:
 
 
 def _with_claimed_terms(trace: Trace) -> Trace:
-    """Keep the terms beside roles. Another may be that of a message, and counts only for a role without one."""
+    """Keep the terms beside roles. Another may be that of a message, and counts only for a role without one.
+
+    A follower that names its leader gets no earlier term, since `a yields to b` may speak of the next one.
+    """
     events = packed(trace.events)
     has_role = events.marks("role")
     if (has_role == events.marks("term")).all():
@@ -143,5 +146,6 @@ def _with_claimed_terms(trace: Trace) -> Trace:
     own = np.fromiter(map(rank.__getitem__, logged), np.int64)
     offsets = columns.node * len(terms)  # They restart the running maximum at each node.
     highest = (np.maximum.accumulate(own[columns.index] + offsets) - offsets)[columns.row]
-    choices = np.where(has_role, np.where(own > 0, own, highest), 0)
+    names_leader = events.with_other_fields([FOLLOWED]) & events.map_rows(lambda row: row.role == "follower", bool)
+    choices = np.where(has_role, np.where((own > 0) | names_leader, own, highest), 0)
     return replace(trace, events=events.changed(term=CodedColumn(choices, terms).values()))
