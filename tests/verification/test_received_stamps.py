@@ -72,6 +72,25 @@ def test_key_that_is_no_clock_of_a_send_is_no_stamp(names, fields):
     assert dscheck.verify(records, fields=fields).exit_code() == 0
 
 
+@pytest.mark.parametrize(("logged", "code"), [((4, 7, 9, 3), 0), ((1, 3, 5, 40), 1)])
+def test_key_beside_ids_is_a_stamp_only_if_it_repeats_the_clocks_of_their_sends(logged, code):
+    records = []
+    for at, value in enumerate(logged):
+        sender, receiver = ("a", "b") if at % 2 == 0 else ("b", "a")
+        message = {"msg": f"m{at}"}
+        if at < 3:
+            records.append({"node": sender, "event": "send", "lamport": 2 * at + 1} | message)
+        records.append({"node": receiver, "event": "recv", "lamport": 2 * at + 2, "received_ts": value} | message)
+    assert dscheck.verify(records).exit_code() == code
+
+
+@pytest.mark.parametrize(("sender", "code"), [({}, 3), ({"peer": "a"}, 1)])
+def test_stamp_of_no_send_may_come_from_a_node_without_a_log(sender, code):
+    send = {"node": "a", "kind": "send", "peer": "b", "lc": 9}
+    receive = {"node": "b", "kind": "recv", "stamp": 2, "lc": 3} | sender
+    assert dscheck.verify([send, receive], fields={"stamp": "stamp"}).exit_code() == code
+
+
 @pytest.mark.parametrize(("stamp", "codes"), [(9, {0}), (1, {1, 3})])
 def test_stamp_below_the_clock_of_its_send_excuses_nothing(stamp, codes):
     records = [

@@ -253,6 +253,7 @@ class ClockCondition:
 
     def _below_certain_send(self) -> Fault | None:
         broken = [one for one in self._broken(self._certain_channels()) if not self._unreadable_send(one)]
+        broken = [one for one in broken if not self._may_be_from_outside(one)]
         if not broken:
             return None
         first = broken[0]
@@ -262,6 +263,10 @@ class ClockCondition:
             correction += f"\n{_IF_MERGES_ALONE}"
         is_unique = len(broken) == 1 and first.is_only_send
         return replace(fault, reason=f"{fault.reason}.{correction}", is_unique=is_unique)
+
+    def _may_be_from_outside(self, broken: _Broken) -> bool:
+        """Return whether a receive has a stamp that no send has, and nothing else says who has sent it."""
+        return not (broken.has_id or broken.has_sender) and broken.receive in self._stamps.unsent
 
     def _merges_without_tick(self, broken: list[_Broken]) -> bool:
         """Return whether `--ticks some` would allow these receives of a hybrid clock."""
@@ -276,6 +281,10 @@ class ClockCondition:
         if unreadable := self._unreadable_send(broken[0]):
             problem = f"{fault.reason}, unless a line that is unreadable ({unreadable.place}) is a send too."
             return replace(fault, reason=Doubt(Cause.UNREADABLE, problem, "Have that line read, or ignored."))
+        if self._may_be_from_outside(broken[0]):
+            problem = f"{fault.reason}, unless the message is from a node without a log, since no send has its stamp."
+            remedy = "Include the log of its sender, or log the sender of each receive."
+            return replace(fault, reason=Doubt(Cause.INCOMPLETE, problem, remedy))
         problem = f"{fault.reason}, unless a message was sent before the log begins."
         return replace(fault, reason=Doubt(Cause.INCOMPLETE, problem, COLLECT_OR_DECLARE))
 

@@ -9,6 +9,7 @@ arrive before the last is sent.
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cached_property
 
 from dscheck.traces.account import Cause
 from dscheck.traces.causality.clock_table import ClockTable
@@ -52,6 +53,13 @@ class ReceivedStamps:
         offenders = sorted(self._offenders())
         self._certain = next(((at, receive) for at, receive, may_be_copy in offenders if not may_be_copy), None)
         self._unless_copy = next(((at, receive) for at, receive, may_be_copy in offenders if may_be_copy), None)
+
+    @cached_property
+    def unsent(self) -> set[int]:
+        """The receives whose stamp is the clock of no send."""
+        table = self._table
+        sent = set(table.values[table.is_send & table.stamped, 0].tolist()) if self._stamps else set()
+        return {at for at, stamp in self._stamps.items() if stamp not in sent}
 
     def fault(self) -> Fault | None:
         """Return the first clock that does not exceed a stamp which its node has received."""

@@ -27,12 +27,14 @@ class MessageReading(NamedTuple):
 
     Attributes:
         has_ids: their key says so, or some received value is sent only once to each peer.
+        sent_ids: the column that has them in the sends.
     """
 
     rules: list[Declaration]
     phrases: list[str]
     sources: dict[str, list[Column]]
     has_ids: bool = False
+    sent_ids: Column | None = None
 
 
 def recognize_messages(survey: Survey) -> Events | None:
@@ -69,7 +71,7 @@ def read_messages(survey: Survey, messages: Events, nodes: dict[int, str], clock
     names = meanings((messages.spellings(Meaning.SEND), "sends"), (messages.spellings(Meaning.RECV), "receives"))
     peers = _peers(survey, messages, nodes)
     ids = _ids(survey, messages, clocks, peers.sources["peer"])
-    rules = kinds + peers.rules + ids.rules + copied(f"other.{STAMP}", _stamps(survey, messages, clocks))
+    rules = kinds + peers.rules + ids.rules + copied(f"other.{STAMP}", _stamps(survey, messages, clocks, ids))
     return MessageReading(rules, names + peers.phrases + ids.phrases, peers.sources | ids.sources, ids.has_ids)
 
 
@@ -152,16 +154,37 @@ def _ids(survey: Survey, messages: Events, clocks: list[Column], peers: list[Col
         return MessageReading(translated("msg", messages.column, nouns), [], {})
     rules = [Declaration("send.msg", sent.source), Declaration("recv.msg", received.source)]
     has_ids = _is_meant_as_id(survey, received) or bool(_sent_once(sent, sends, peers) & _ids_at(received, receives))
-    return MessageReading(rules, origin("message", [received]), {"msg": [received]}, has_ids)
+    return MessageReading(rules, origin("message", [received]), {"msg": [received]}, has_ids, sent if has_ids else None)
 
 
-def _stamps(survey: Survey, messages: Events, clocks: list[Column]) -> list[Column]:
-    """Return the keys of a received stamp. `msg_ts` may be a time, unless it repeats the clock of a send."""
+def _stamps(survey: Survey, messages: Events, clocks: list[Column], ids: MessageReading) -> list[Column]:
+    """Return the keys of a received stamp. `received_ts` may be a time, unless it repeats the clock of a send.
+
+    The ticks of a simulation are as small as clocks. So if messages have ids, most must repeat that of their own send.
+    """
     if not clocks:
         return []
-    sent, receives = _ids_at(clocks[0], messages.rows(Meaning.SEND)), messages.rows(Meaning.RECV)
-    is_stated = STAMP in survey.stated.fields
-    return [one for one in survey.candidates(STAMP) if is_stated or not sent.isdisjoint(_ids_at(one, receives))]
+    if STAMP in survey.stated.fields:
+        return list(survey.candidates(STAMP))
+    sends, receives = messages.rows(Meaning.SEND), messages.rows(Meaning.RECV)
+    sent = _ids_at(clocks[0], sends)
+    keys = [one for one in survey.candidates(STAMP) if not sent.isdisjoint(_ids_at(one, receives))]
+    if ids.sent_ids is None or not keys:
+        return keys
+    clocks_by_id = set(_pairs_at(ids.sent_ids, clocks[0], sends))
+    sent_ids = {name for name, _ in clocks_by_id}
+
+    def repeats_clocks(key: Column) -> bool:
+        pairs = [pair for pair in _pairs_at(ids.sources["msg"][0], key, receives) if pair[0] in sent_ids]
+        return 2 * sum(pair in clocks_by_id for pair in pairs) > len(pairs)
+
+    return list(filter(repeats_clocks, keys))
+
+
+def _pairs_at(first: Column, second: Column, rows: list[int]) -> list[tuple[str, ...]]:
+    """Return the values of two columns in the records that have both."""
+    complete = (row for row in rows if row in first.values and row in second.values)
+    return [tuple(str(column.values[row]).removesuffix(".0") for column in (first, second)) for row in complete]
 
 
 def _sent_once(column: Column, sends: list[int], peers: list[Column]) -> set[str]:
