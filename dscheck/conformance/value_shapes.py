@@ -24,12 +24,24 @@ from dscheck.traces.events.recorded_values import plain
 def doubt_about_shapes(matcher: StepMatcher, step: RecordedStep, place: Place) -> Doubt | None:
     """Return a doubt if a refused step has a value whose shape fits none of the types that it may have."""
     for event in (step.first, *step.sends):
+        if problem := _field_of_other_message(matcher, step, event):
+            return Doubt(Cause.SETUP, f"{place}: {problem}.", "Record it only for the messages that have it.", place)
         for name, recorded, candidates in _typed_values(matcher, step, event):
             problems = [next(_misfits(name, recorded, domain), None) for domain in candidates]
             if problems and all(problems):
                 remedy = "Record it in that shape, or record its parts with dotted names, as in `vars.NAME.FIELD`."
                 return Doubt(Cause.SETUP, f"{place}: {problems[0]}.", remedy, place)
     return None
+
+
+def _field_of_other_message(matcher: StepMatcher, step: RecordedStep, event: EventConstraint) -> str | None:
+    """Describe a field that the spec has only in other messages, as when a mapping gives `args.term` to all."""
+    if event.message is None or not event.message.kinds:
+        return None
+    own = {name for kind in event.message.kinds for name, _ in matcher.kinds[kind].fields}
+    own.update(*(matcher.arguments[at] for at in step.rules))
+    name = next((name for name in event.message.fields if name in matcher.fields and name not in own), None)
+    return name and f"`args.{name}` is not a field of {' or '.join(sorted(event.message.kinds))}"
 
 
 def _typed_values(

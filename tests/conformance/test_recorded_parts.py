@@ -10,7 +10,7 @@ from tests.support.fixtures.tiered_cases import default, tiered
 TABLE = """
 protocol Table
 record Version(term: 0..9, seq: 0..9)
-message Append(version: Version)
+message Append(version: Version), Ack(seq: 0..9)
 process Leader:
     var version: Version = Version(1, 0)
     var high: map[0..1, 0..9] = {s: 0 for s in 0..1}
@@ -25,9 +25,12 @@ process Leader:
         owners[1] = version
         log += [7]
         send Append(version) to Follower
+    on Ack(_):
+        pass
 process Follower:
     on Append(v):
-        pass
+        if v.seq == 9:
+            send Ack(9) to Leader
 """
 
 
@@ -85,6 +88,7 @@ def test_variables(variables, outcome, tmp_path):
             default(None, {"version.term": 1, "version.seq": 7}, "rejected"),
             (None, {"version": {"term": 2}, "version.seq": 1}, "rejected"),
             (None, {"version": 3}, "unknown"),
+            (None, {"seq": 1}, "unknown"),
             (None, {"version.sq": 1}, "unknown"),
             default(None, {"versoin": [1, 1]}, "unknown"),
             default({"shard": 0}, None, "unknown"),
