@@ -181,3 +181,12 @@ def test_follower_without_a_term_reports_no_leader_of_its_earlier_term(successor
     Path("run.log").write_text(f"a leads term 1\nb leads term 2\na yields to {successor}\n", "utf-8")
     words = {"{node} leads term {term}": "leader", "{node} yields to {leader}": "follower"}
     assert dscheck.verify("run.log", words=words).exit_code() == code
+
+
+@pytest.mark.parametrize(
+    ("receiver", "sender", "code"), tiered([("all", "a", 0), default("5001", "a", 3), default("b", "5000", 3)])
+)
+def test_captured_peer_must_be_a_node_or_everyone(receiver, sender, code):
+    Path("run.log").write_text(f"a sends to {receiver} at 1\nb gets from {sender} at 2\n", "utf-8")
+    words = {"{node} sends to {to} at {lc}": "send", "{node} gets from {from} at {lc}": "recv"}
+    assert dscheck.verify("run.log", words=words).exit_code() == code

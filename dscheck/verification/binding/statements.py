@@ -189,6 +189,8 @@ def _remedy(field: str, withdrawal: str) -> str:
     names = _names_of(field)
     if not set(names).isdisjoint(_OF_SPECS):
         return f"Only a spec reads `{names[1]}`: pass --spec, or {withdrawal}."
+    if field in ("to", "from"):
+        return f"If its values are no names of nodes, translate them, as in --node 5001=vm1. Otherwise {withdrawal}."
     if field not in _AMONG_OTHERS and (meant := closest(field, _AMONG_OTHERS, _MIN_SIMILARITY)):
         return f"Did you mean `{meant}`?"
     rows = [row for row in MEANINGS.values() if any(not set(_names_of(one)).isdisjoint(names) for one in row.allowed)]

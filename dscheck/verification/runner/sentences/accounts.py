@@ -2,14 +2,15 @@
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from dscheck.base.wording import listed
 from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import LineCounts, Place
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, with_uses
 from dscheck.traces.logs.meaning.vocabulary import Meaning
 from dscheck.traces.logs.plain.topic import CLOCKS, LEADERS, LOCKS
 from dscheck.traces.logs.plain.unread_values import MAX_NAMED, UNREAD_KEYS, naming
@@ -23,6 +24,7 @@ from dscheck.traces.logs.sentences.matching import (
 )
 from dscheck.traces.logs.sentences.names import holders_in, nodes_in
 from dscheck.traces.logs.sentences.words import Word
+from dscheck.traces.statements import Use
 from dscheck.traces.verdict import TemplateUse, TraceResult
 from dscheck.traces.wording.event_descriptions import natural_order
 from dscheck.verification.settling.templates.shadows import is_of_user
@@ -159,7 +161,15 @@ class Account:
             text = f"A peer such as {shortened(peer)} ({place}) is not one node, and counts as not logged."
             remedy = "" if re.search("[ ,&+]", peer) else f" --node {peer}=NODE would name it."
             finding = assuming(finding, Assumption(AssumptionKind.SCOPE, text + remedy))
+            finding = with_uses(finding, *self._needless_peers())
         return finding
+
+    def _needless_peers(self) -> Iterator[Use]:
+        """Yield the captures that lose nothing if they name no node: a receiver `all`, and the sender of a stamp."""
+        if any(peer.lower() in BROADCAST_PEERS for _, peer in self._unnamed if peer):
+            yield Use("to")
+        if all(word.captures("stamp") for word in self._words if word.captures("from")):
+            yield Use("from")
 
 
 def _for_templates(text: str) -> str:
