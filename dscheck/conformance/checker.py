@@ -557,7 +557,8 @@ def _required_sends(
     if not problem.names_all_steps:
         return required_sends(system, grouped)
     # A message whose handler runs has been sent, whether or not it has a line.
-    taken = hidden.union(*{step.rules for step in grouped.steps.values()})
+    # The step of a receive lists all handlers of its process, and `required_sends` knows which kind it has.
+    taken = hidden.union(*{step.rules for step in grouped.steps.values() if step.first.event.kind != "recv"})
     handled = {system.rules[at].about for at in taken if system.rules[at].kind in _HANDLER_KINDS}
     ignored = {kind for name in _ignored_names(problem) for kind in messages_named(name, matcher.kinds)}
     return required_sends(system, grouped, matcher.kinds.keys() - handled - ignored)

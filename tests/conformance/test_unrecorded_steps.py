@@ -117,3 +117,43 @@ def test_rejection_names_the_steps_to_hide_and_acceptance_counts_them(tmp_path):
 @pytest.mark.second_tier
 def test_no_step_is_named_if_hiding_it_would_not_help(tmp_path):
     assert "--hidden" not in conformance(tmp_path, "own", "write 4, send 4, send 5, recv 7").reason
+
+
+BOOKING = """
+protocol Booking
+message Ask, Yes, No
+process Desk:
+    var seats: 0..1 = 1
+    on Ask:
+        if seats == 1:
+            send Yes to Guest
+        else:
+            send No to Guest
+        seats = 0
+    action reopen when seats == 0:
+        seats = 1
+process Guest:
+    action ask:
+        send Ask to Desk
+    on Yes:
+        pass
+    on No:
+        pass
+"""
+
+
+@pytest.mark.parametrize("has_logger", [False, True])
+@pytest.mark.parametrize(("refusal", "outcome"), [(["Desk send No"], "accepted"), ([], "rejected")])
+def test_reply_of_a_kind_that_the_log_never_has_is_missed(tmp_path, has_logger, refusal, outcome):
+    request = ["Guest ask", "Guest send Ask", "Desk recv Ask"]
+    lines = [*request, "Desk send Yes", "Guest recv Yes", *request, *refusal, "Desk reopen"]
+    records = [
+        {"node": node, "kind": verb, "message": message[0]} if message else {"node": node, "action": verb}
+        for node, verb, *message in map(str.split, lines)
+    ]
+    (tmp_path / "booking.dsc").write_text(BOOKING, "utf-8")
+    pairs = (" ".join(f"{key}={value}" for key, value in record.items()) for record in records)
+    text = "".join(f"2026-01-01 10:00:{second:02} INFO {line}\n" for second, line in enumerate(pairs))
+    (tmp_path / "run.log").write_text(text, "utf-8")
+    log = tmp_path / "run.log" if has_logger else records
+    assert dscheck.verify(log, tmp_path / "booking.dsc", "conformance", order="total").outcome == outcome

@@ -65,7 +65,7 @@ from dscheck.verification.deciding.program_logs import (
 from dscheck.verification.inputs.stated_texts import note_spec
 
 _MAX_LISTED = 6
-_OWN_FIELD_FORMATS = frozenset(("native", "recorded", "csv", "log", "ndjson", "json"))
+_OWN_FIELD_FORMATS = frozenset(("native", "recorded", "records", "csv", "log", "ndjson", "json"))
 STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))
 
 
@@ -398,7 +398,7 @@ class TraceSpecs:
 def _has_own_fields(trace: Trace, options: VerifyOptions) -> bool:
     """Whether a program has written its events for the spec, with a `TraceRecorder` or in dscheck's own fields."""
     is_translated = options.reading.mapping or options.reading.pattern or options.fields or trace.system
-    is_interpreted = trace.is_guessed or Fact.DECLARED in trace.edges.facts or is_plain(trace.header)
+    is_interpreted = Fact.DECLARED in trace.edges.facts or is_plain(trace.header)
     return _OWN_FIELD_FORMATS.issuperset(trace.format.split(" and ")) and not is_translated and not is_interpreted
 
 
