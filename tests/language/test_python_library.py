@@ -48,6 +48,8 @@ BODIES = [
     "a, b = r\nassert (a, b, r[0], r[-1], minus(*r)) == (1, 3, 1, 3, -2)",
     "assert sum(a * b for a, b in entries) == 3",
     'assert sorted(entries, key = attrgetter("value", "term"))[0].term == 2',
+    "assert sorted(entries, key = itemgetter(1, 0))[0].term == 2",
+    "assert 2 in map(bump, [0]) and Entry(2, 0) in filter(lambda e: e.term > 1, entries) and 4 not in map(abs, l)",
     "assert max(entries, key = lambda e: (-e.term, e.value)).value == 3",
     'assert sum(map(operator.attrgetter("term"), entries)) == 3 and list(map(bump, l)) == [5, 3, 4]',
     "assert [x for x in map(lambda x: x + 1, l)] == [4, 2, 3] and any(x == 4 for x in map(lambda x: x + 1, l))",
@@ -134,6 +136,7 @@ def test_pairs_of_unordered_ids_need_a_symmetric_test(claim, is_accepted):
         ("for x in filter(lambda i: not running(retry[i]), l):\n    start retry[x]", "DS0444"),
         ("done = forall a, b in permutations(Node, 2): a != b", "DS0341"),
         ("r = sorted(entries, key = lambda e: e.term)[0]", "DS0441"),
+        ("r = sorted(entries, key = lambda e: (e[0], e.term))[0]", "DS0441"),
         ("box = replace(Box([], 0), items = l)\nl.append(1)\ndone = box.items == l", "DS0443"),
     ],
 )
@@ -171,6 +174,22 @@ def test_a_default_cannot_read_the_state(default):
 )
 def test_a_wrong_use_is_reported(body, code):
     assert set(error_codes(with_body(body))) == {code}
+
+
+@pytest.mark.parametrize(
+    ("test", "violated"),
+    [
+        ("2 in map(lambda x: 6 // x, l)", set()),
+        ("not (l[0] not in filter(lambda x: 6 // x == 2, l))", set()),
+        ("5 not in map(lambda x: 6 // x, l)", {"division"}),
+        ("6 // l[1] not in map(abs, l[:0])", {"division"}),
+    ],
+)
+def test_a_search_in_an_iterator_stops_at_the_first_match(test, violated):
+    text = (
+        f"protocol Search\nprocess Host:\n    var l: list[0..3, 2] = [3, 0]\n    action run:\n        assert {test}\n"
+    )
+    assert violations(text) == violated
 
 
 def test_the_spec_can_define_the_names_of_the_library():

@@ -133,6 +133,8 @@ class _Rewriter:
                 if not isinstance(listed, syntax.LazyList):
                     return replace(node, arguments=(listed,))
                 return syntax.Aggregate(kind, listed.element, flattened(syntax.generators_of(listed)), span=node.span)
+            case syntax.Binary("in" | "not in", _, items) if self.form_name(items) in ("map", "filter"):
+                return self._membership(self._with_converted_parts(node))
             case syntax.Aggregate():
                 return self._aggregate(node)
             case syntax.Quantifier(_, (*_, last), body):
@@ -183,6 +185,19 @@ class _Rewriter:
         node = self._with_converted_parts(node)
         node = replace(node, generators=flattened(node.generators))
         return node if orders == 1 else syntax.Binary("//", node, syntax.Number(orders, span=node.span), span=node.span)
+
+    def _membership(self, node: syntax.Binary) -> syntax.Expression:
+        """Rewrite `x in map(f, l)` to `any`, since Python does not call `f` after the first match."""
+        span = node.span
+        generators: tuple[syntax.Generator, ...] = ()
+        sought = node.left
+        if not isinstance(sought, syntax.Name | syntax.Number):  # It is evaluated even if there are no items.
+            once, sought = self.each(syntax.ListOf((sought,), span=sought.span))
+            generators = (syntax.Generator(once, None),)
+        binder, member = self.each(node.right)
+        generators += flattened((syntax.Generator(binder, None),))
+        found = syntax.Aggregate("any", syntax.Comparison((member, sought), ("==",), span=span), generators, span=span)
+        return found if node.operator == "in" else syntax.Unary("not", found, span=span)
 
     def _combines_unordered_ids(self, node: syntax.Expression) -> bool:
         if not isinstance(node, syntax.Call | syntax.MemberCall) or not node.arguments:

@@ -182,16 +182,21 @@ def _determines(ctx: Context, known: Collection[syntax.Expression], value: synta
     """Return whether the `known` expressions include a value, or else each of its fields or items."""
     if value in known or syntax.Unary("-", value) in known:
         return True
-    parts: list[syntax.Expression]
     match plain(a_type):
         case Record(name):
-            fields = ctx.declarations.records[name].fields
-            parts, types = [syntax.Attribute(value, field.name) for field in fields], ctx.types.records[name]
+            types = ctx.types.records[name]
+            by_name = [syntax.Attribute(value, field.name) for field in ctx.declarations.records[name].fields]
         case Tuple(types):
-            parts = [syntax.Index(value, syntax.Number(at)) for at in range(len(types))]
+            by_name = []
         case _:
             return False
-    return all(_determines(ctx, known, *part) for part in zip(parts, types, strict=True))
+    return all(
+        any(
+            _determines(ctx, known, part, of)
+            for part in (syntax.Index(value, syntax.Number(at)), *by_name[at : at + 1])
+        )
+        for at, of in enumerate(types)
+    )
 
 
 class _Expansion:
