@@ -190,13 +190,11 @@ def _determines(ctx: Context, known: Collection[syntax.Expression], value: synta
             by_name = []
         case _:
             return False
-    return all(
-        any(
-            _determines(ctx, known, part, of)
-            for part in (syntax.Index(value, syntax.Number(at)), *by_name[at : at + 1])
-        )
-        for at, of in enumerate(types)
-    )
+
+    def spellings(at: int) -> list[syntax.Expression]:
+        return [syntax.Index(value, syntax.Number(at)), *by_name[at : at + 1]]
+
+    return all(any(_determines(ctx, known, part, of) for part in spellings(at)) for at, of in enumerate(types))
 
 
 class _Expansion:
