@@ -26,6 +26,8 @@ STORIES = [
     ("a asks b 1, b hears a 1, b asks a 3, a hears b 3, a asks c 2, c hears a 2", 1),
     ("a asks b 1, b hears a 1, b asks a 3, a hears b 3, a asks c 1, c hears a 1, a asks b 1", 1),
     ("a shouts 1, b hears a 1, b shouts 3, a hears b 3, a shouts 1", 3),
+    ("a asks b 1, b hears a 1, b asks a 3, a hears b 3, a shouts 1", 3),
+    ("a asks b 1, b hears c 40, b hears a 1, b asks a 5, a hears b 5", 1),
     ("a asks b 9, b hears a 9, b restarts, b asks a 1, a hears b 1, a asks b 11", 0),
     ("a asks b 9, b hears a 9, a restarts, b asks a 1, a hears b 1, a asks b 11", 1),
 ]
@@ -100,6 +102,25 @@ def test_stamp_below_the_clock_of_its_send_excuses_nothing(stamp, codes):
         {"node": "b", "kind": "send", "msg": "m2", "lc": stamp + 2},
     ]
     assert dscheck.verify(records).exit_code() in codes
+
+
+@pytest.mark.parametrize(("clock", "code"), [(3, 3), (10, 0)])
+def test_stamp_of_one_message_excuses_no_other_that_lacks_a_clock(clock, code):
+    records = [
+        {"node": "a", "kind": "send", "msg": "m0", "lc": 1},
+        {"node": "b", "kind": "recv", "msg": "m0", "stamp": 1, "lc": 2},
+        {"node": "a", "kind": "internal", "lc": 8},
+        {"node": "a", "kind": "send", "msg": "m1"},
+        {"node": "b", "kind": "recv", "msg": "m1", "lc": clock},
+    ]
+    assert dscheck.verify(records).exit_code() == code
+
+
+@pytest.mark.parametrize(("name", "senders"), [("order", "a"), ("m1", "ac")])
+def test_early_receive_is_doubted_if_its_name_and_sender_fit_one_send(name, senders):
+    send = {"ts": "2025-01-01T10:00:05Z", "kind": "send", "msg": name, "peer": "b"}
+    receive = {"ts": "2025-01-01T10:00:01Z", "node": "b", "kind": "recv", "msg": name, "peer": "a"}
+    assert "early-receive" in str(dscheck.verify([*(send | {"node": node} for node in senders), receive]))
 
 
 def random_story(seed):
