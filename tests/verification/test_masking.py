@@ -143,7 +143,7 @@ def test_secret_is_masked_once(text):
         *("got token 9f8e7d6c-1234-4abc-9f8e-7d6c5b4a3f2e", "commit=9f8e7d6c5b4a", "key=user1234", "auth: user12 left"),
         *("http://db:80/mail/a@b", "/k?index=17&term=3", "signature=9f8e7d6c", "--password --verbose", "pass 1500ms"),
         *("Authorization: Bearer {word} sent", "authorization failed for n1", "token lock=jobs12345678"),
-        *("--field token=fence_number", "--word 'passes on the token=release'"),
+        *("--field token=fence_number", "--word 'passes on the token=release'", "Pass -count=1 to `go test`."),
     ],
 )
 def test_other_text_is_not_masked(text):

@@ -215,6 +215,8 @@ def _is_secret(name: str, words: str, link: _Link, value: str) -> bool:
         return False
     if link is not _Link.ASSIGNMENT and (name == "PASS" or (words.endswith("auth") and link is _Link.HEADING)):
         return False  # A test has passed, or a logger is called `auth`.
+    if words == "pass" and link is _Link.PROSE and value.lstrip("`").startswith("-"):
+        return False  # The verb, as in "pass -count=1 to `go test`".
     is_named = _ENDS_WITH_SECRET_WORD.search(words) or ("password" in words and link is _Link.ASSIGNMENT)
     is_clear = is_named and link is not _Link.PROSE and not (words == "pass" and link is _Link.HEADING)
     may_be_of_protocol = "token" in words and not _OF_LOGIN.search(words)
