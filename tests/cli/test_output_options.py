@@ -83,7 +83,7 @@ def test_open_does_nothing_if_nothing_was_written(dscheck, opened):
     assert opened == []
 
 
-@pytest.mark.parametrize("command", ["check missing.dsc", "report missing.json"])
+@pytest.mark.parametrize("command", ["check missing.dsc --format svg", "report missing.json"])
 def test_open_leaves_no_empty_folder(command, dscheck, opened, tmp_path):
     assert dscheck(*command.split(), "--open")[0] == 2
     assert not opened

@@ -158,7 +158,8 @@ def store_run(tmp_path, monkeypatch):
 
 
 def control(cluster, finish=lambda *_: None):
-    return Mock(start=lambda: cluster.start(DRIVER), finish=finish, with_remarks=lambda verdict, _: verdict)
+    unchanged = dict.fromkeys(("with_remarks", "with_near_successes"), lambda verdict, _: verdict)
+    return Mock(start=lambda: cluster.start(DRIVER), finish=finish, **unchanged)
 
 
 @pytest.mark.parametrize(

@@ -201,7 +201,10 @@ def journal(terms, written, *, has_cursors=True):
 @pytest.mark.parametrize("written", [(1, 1, 1), (1, 3, 2), (3, 2, 1)])
 @pytest.mark.parametrize(("terms", "outcome"), [((4, 3, 2), "rejected"), ((2, 3, 4), "accepted")])
 def test_journal_shows_its_own_direction(verify, step, has_cursors, written, terms, outcome):
-    assert verify(lines(*journal(terms, written, has_cursors=has_cursors)[::step]), exact=True).outcome == outcome
+    log = lines(*journal(terms, written, has_cursors=has_cursors)[::step])
+    falls_by_its_times = outcome == "accepted" and list(written) != sorted(written)
+    assert verify(log, exact=True).outcome == ("unknown" if falls_by_its_times else outcome)
+    assert verify(log, exact=True, order="per-node").outcome == outcome
 
 
 def test_journal_exports_in_the_wrong_order(verify):
