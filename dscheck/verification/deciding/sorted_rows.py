@@ -16,7 +16,8 @@ from dscheck.traces.causality.time_intervals import recorded_intervals
 from dscheck.traces.checks import causality
 from dscheck.traces.doubt_names import DoubtName
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.durations import NANOSECONDS
+from dscheck.traces.events.event import TimeBase, Trace
 from dscheck.traces.events.header_fields import GUESSED_ORDER, has_mark
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.guesses import Alternative
@@ -44,6 +45,10 @@ def in_order_of_times(acceptance: TraceFinding, case: Case) -> Iterator[Alternat
     is_numbered = np.array([node in trace.edges.numbered for node in columns.nodes])
     falls = falls[recorded_intervals(trace, is_timed).before(rows[falls + 1], rows[falls])]
     falls = falls[~is_numbered[columns.node[rows[falls]]]]
+    # Where the date or the year is omitted, times also fall between two files with midnight or New Year between them.
+    periods = np.array([trace.time_bases.get(node, TimeBase()).period or np.inf for node in columns.nodes])
+    sizes = (times[falls] - times[falls + 1]) * float(NANOSECONDS[trace.header.unit])
+    falls = falls[2 * sizes < periods[columns.node[rows[falls]]]]
     if not len(falls):
         return
     is_moved = np.isin(columns.node[rows], columns.node[rows[falls]])
