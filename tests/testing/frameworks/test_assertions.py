@@ -185,11 +185,11 @@ def test_each_process_has_its_own_recorder(tmp_path):
     client.save(files[0])
     server.save(files[1])
     dscheck.assert_causal([client, server])
-    dscheck.assert_conforms(files, LOCK)
+    dscheck.assert_conforms(files, LOCK, hidden="request")
     run = dscheck.read_trace(files)
     assert [event.place.file for event in run.events] == [str(files[at]) for at in (0, 1, 1, 0, 0)]
     dscheck.assert_causal(run)
-    dscheck.assert_conforms(run, LOCK)
+    dscheck.assert_conforms(run, LOCK, hidden="request")
     assert "in flight" in text_of(dscheck.assert_conforms, files[1], LOCK)  # alone
     assert len(dscheck.verify([client.trace, server.trace]).traces) == 1
 

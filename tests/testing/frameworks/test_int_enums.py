@@ -54,4 +54,5 @@ def test_the_saved_trace_has_the_verdict_of_the_test(tmp_path, declaration, righ
     assert dscheck.verify(saved).outcome == "accepted"
     with pytest.raises(dscheck.Deviation):
         drive(wrong)
-    assert dscheck.verify(saved).outcome == "rejected"
+    has_other_shape = isinstance(wrong, tuple) and len(wrong) != len(right)  # In a log, that is a matter of set-up.
+    assert dscheck.verify(saved).outcome == ("unknown" if has_other_shape else "rejected")

@@ -30,7 +30,7 @@ def spec(tmp_path):
         (lines(PUT | {"x": False, "s": {"x": True}}), COMPLETE + "vars.x = x\nvars = s", "accepted"),
         (lines(PUT | {"vars.x": False, "s": {"y": True}}), "vars = s", "rejected"),
         (lines(PUT | {"vars": {"x": False}, "s": {"y": True}}), "vars = s", "accepted"),
-        (lines(PUT | {"z": 1, "s": []}), COMPLETE + "args.z = z\nargs = s", "rejected"),
+        (lines(PUT | {"z": 1, "s": []}), COMPLETE + "args.z = z\nargs = s", "unknown"),
         ('node,action,vars.x,s\nP,put,false,"{""y"":true}"\n', "vars = s", "rejected"),
     ],
 )

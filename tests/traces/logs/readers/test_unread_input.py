@@ -63,7 +63,9 @@ def test_shiviz_log_may_have_chatter_and_a_truncated_last_line(verified):
 
 @pytest.mark.second_tier
 def test_shiviz_rules_and_groups_without_effect_are_named(verified):
-    assert "did you mean `event`" in assumptions(verified(CONSISTENT, mapping="format = shiviz\nrole = evnt\n"))
+    misspelt = verified(CONSISTENT, mapping="format = shiviz\nrole = evnt\n")
+    assert misspelt.outcome == "unknown"
+    assert "mean `event`" in str(misspelt)
     pattern = r"(?<host>\w+) (?<clock>\{.*\})\n(?<event>(?<rol>.*))"
     assert "did you mean `role`" in assumptions(verified(CONSISTENT, pattern=pattern))
 

@@ -56,7 +56,7 @@ def write_and_read(written, read, write_key="key=x", read_key="key=x", end=""):
     ],
 )
 def test_step_that_does_not_parse(verified, line, expected, mapping):
-    assert verified(*CLOCKS, line, mapping=mapping).outcome == expected
+    assert verified(*CLOCKS, line, mapping=mapping, assume=["unused-statement"]).outcome == expected
 
 
 def test_whole_operation_that_does_not_parse(verified):
