@@ -162,7 +162,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None, *, strict
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
     _refuse_renamed_check(table, specs, shown)
     headers = [header.other for _, header in found]
-    table = {"strict": strict, **_expectation_in(headers, table, shown), **table}
+    table = {**({"strict": True} if strict else {}), **_expectation_in(headers, table, shown), **table}
     if not is_sidecar and (ignored := _ignored_in(headers, shown)):
         table["ignored"] = [*ignored, *table.get("ignored", ())]
     expected = _expected(
