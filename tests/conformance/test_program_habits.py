@@ -99,7 +99,7 @@ def call(asker, peer, request="", reply=""):
     ],
 )
 def test_reply_may_arrive_inside_a_broadcast(tmp_path, events, declared, outcome):
-    report = verify(tmp_path, events, "ricart_agrawala", declared=declared)
+    report = verify(tmp_path, events, "ricart_agrawala", declared=declared, hidden="request")
     assert report.outcome == outcome, str(report)
 
 
@@ -117,14 +117,14 @@ def test_reply_may_arrive_inside_a_broadcast(tmp_path, events, declared, outcome
 )
 def test_now_is_any_number_above_those_seen(tmp_path, reply, then, outcome):
     events = f"{call('n0', 'n1', 'args.ts=7', reply)}, n0 does enter, n0 does leave, {then}"
-    report = verify(tmp_path, events, "ricart_agrawala", constants={"N": 2}, checks="conformance")
+    report = verify(tmp_path, events, "ricart_agrawala", constants={"N": 2}, checks="conformance", hidden="request")
     assert report.outcome == outcome, str(report)
 
 
 @pytest.mark.second_tier
 def test_surplus_send_names_the_branch_and_its_values(tmp_path):
     served = [f"{c} send Request Server, Server recv Request {c}, Server send Grant {c}" for c in ("c0", "c1")]
-    text = " ".join(str(verify(tmp_path, ", ".join(served), "centralized_lock")).split())
+    text = " ".join(str(verify(tmp_path, ", ".join(served), "centralized_lock", hidden="request")).split())
     for part in ("`on Request`", "`holder == none`", "Server.holder = c0", "message=Grant peer=c1"):
         assert part in text
 
