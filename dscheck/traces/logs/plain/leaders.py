@@ -111,7 +111,7 @@ def _of_followers(
     if events is not None and is_stated:
         names.append((events.column, events.spellings(Meaning.FOLLOWER)))
     for column, values in names:
-        if values:
+        if values and not column.values.keys().isdisjoint(leader.values):
             yield from _by_leader(f"other.{FOLLOWED}", column, values, leader, r"\1")
 
 
