@@ -204,7 +204,7 @@ TOGETHER = {
 @pytest.mark.parametrize("name", one_healthy(TOGETHER, 0))
 def test_choices_must_hold_together(verify, name):
     lines, exit_code = TOGETHER[name]
-    report = verify(lines)
+    report = verify(lines, assume=["unused-statement"])  # No single message has a time at both ends.
     assert report.exit_code() == exit_code, report
 
 

@@ -71,7 +71,8 @@ CASES = {
     "ordinary skew": (log((1.005, "a", SEND), (1.001, "b", RECEIVE)), {}, "accepted"),
     "skew beyond its bound": (log((1.205, "a", SEND), (1.001, "b", RECEIVE)), {"skew": "1ms"}, "rejected"),
     "send that may be logged late": (log((1.005, "a", SEND), (1.001, "b", RECEIVE)), {"skew": "1ms"}, "unknown"),
-    "delivery seconds before its send": (log((5, "a", SEND), (1, "b", RECEIVE)), {}, "accepted"),
+    "delivery seconds before its send": (log((5, "a", SEND), (1, "b", RECEIVE)), {}, "unknown"),
+    "the same, assumed": (log((5, "a", SEND), (1, "b", RECEIVE)), {"assume": ["early-receive"]}, "accepted"),
     "the same in an exact log": (log((5, "a", SEND), (1, "b", RECEIVE)), {"exact": True}, "unknown"),
     "the same beside a lock": (
         log((5, "a", SEND), (1, "b", RECEIVE), (6, "a", "lock=L hold=true"), (7, "a", "lock=L hold=false"),
