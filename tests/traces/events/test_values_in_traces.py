@@ -59,7 +59,7 @@ def check_trace(spec: Path, name: str, text: str) -> TraceOutcome:
         ({"ashore": ["bob"]}, True),
         ({"ashore": "{bob}"}, True),
         ({"ashore": 1}, True),
-        ({"ashore": True}, False),
+        ({"ashore": True}, None),
         ({"trips": SOME}, True),
         ({"trips": 1}, True),
         ({"trips": True}, False),
@@ -70,8 +70,8 @@ def check_trace(spec: Path, name: str, text: str) -> TraceOutcome:
         ({"last": "Trip(ann, true)"}, True),
     ],
 )
-def test_observed_value_is_compared_by_type(seen: dict[str, Any], right: bool, ferry: Path) -> None:
-    expected = TraceOutcome.ACCEPTED if right else TraceOutcome.REJECTED
+def test_observed_value_is_compared_by_type(seen: dict[str, Any], right: bool | None, ferry: Path) -> None:
+    expected = {True: TraceOutcome.ACCEPTED, False: TraceOutcome.REJECTED, None: TraceOutcome.UNKNOWN}[right]
     assert check_trace(ferry, "run.jsonl", json.dumps({"node": "Boat", "vars": seen, **ACROSS})) is expected
     later = {name if name == "ashore" else f"Boat.{name}": value for name, value in seen.items()}
     picked = {"mbt::actionTaken": "cross", "mbt::nondetPicks": {"who": {"tag": "Some", "value": "ann"}}}
