@@ -54,7 +54,7 @@ def outcomes(folder, steps: list[str], *, is_shared: bool = True, **options) -> 
     declared = logs(lambda node, text: f"{text} node={node}")
     return [
         verified_files(folder, by_fields, **options).outcome,
-        verified_files(folder, mapped, mapping=MAPPING, **options).outcome,
+        verified_files(folder, mapped, mapping=MAPPING, assume=["unused-statement"], **options).outcome,
         verified_files(folder, declared, RULES, **options).outcome,
     ]
 
