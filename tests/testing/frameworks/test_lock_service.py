@@ -106,7 +106,7 @@ def test_a_bug_is_found_in_the_log(adapter, tmp_path, bug):
 def test_generated_cases_pass_against_the_service(adapter, pytester, monkeypatch):
     monkeypatch.chdir(pytester.path)
     command = ["generate", str(SPEC), "--settled", "--left-out", "tell", "--set", "N=3", "--cover", "transitions"]
-    assert command_line([*command, "-o", "test_lock.py"]) == 0
+    assert command_line([*command, "--walks", "0", "-o", "test_lock.py"]) == 0
     conftest = f"""
         import sys, pytest
         sys.path.insert(0, {str(EXAMPLES)!r})
