@@ -58,18 +58,31 @@ def error_page() -> str:
     return "\n\n".join(["# Error codes", NOTICE, introduction, "\n".join(entries)]) + "\n"
 
 
+DOUBT_INTRODUCTION = """\
+A *doubt* is a sign that a log may hide a violation, although no check has found one. It makes the result unknown:
+
+```console
+$ dscheck verify traces/logs/restarted_clock.log
+...
+          A clock starts again after a restart, so it may order events wrongly: a sends m2 to b
+          (:5) at Lamport clock 1, after 5 (:1). If the clock must survive a restart, that is the
+          bug. If a node may lose its logical clock in a restart, pass --assume restarted-clock.
+...
+```
+
+Each entry below has the name of a doubt, what dscheck has seen, and what `--assume NAME` then assumes.
+
+- **If that is true of your system**, pass the option, and the report prints the assumption beside its verdict.
+  In Python, run files and sidecars, write `assume = ["NAME"]`.
+- **If not**, you have found a bug, or the log lacks the evidence. Follow the other remedy in the report."""
+
+
 def doubt_page() -> str:
-    """Return the doubts that a user can assume away, by check, each with the fact that settles it."""
-    introduction = (
-        "A [doubt](../start/tutorial.md#what-a-pass-means) makes a log or a run unknown, until you settle it.\n"
-        "Each name below is what dscheck suspects, and the text after it is what you assert to settle that.\n"
-        "Pass the option in parentheses, or `--assume NAME`. An unknown result without such a name prints its own\n"
-        "remedy. `dscheck/traces/doubt_names.py` lists every guard, with what it has seen."
-    )
-    sections = ["# Doubts about logs", NOTICE, introduction]
+    """Return the doubts that a user can assume away, by check, each with its sign and the fact that settles it."""
+    sections = ["# Doubts about logs", NOTICE, DOUBT_INTRODUCTION]
     for checks in GuardedChecks:
         names = [name for name in DOUBT_NAMES.values() if name.checks is checks]
-        items = (f"- `{name.text}`: {name.fact}" + (f" (`{name.option}`)" if name.option else "") for name in names)
+        items = (f"- `{name.text}`: {name.seen} *Assumes:* {name.fact}." for name in names)
         sections += [f"## {checks.value}", "\n".join(items)]
     return "\n\n".join(sections) + "\n"
 

@@ -269,7 +269,7 @@ class DoubtName(Enum):
     SKIPPED_NAME = HOLDERS, "The templates skip a value that may name the lock or the group."
     ONLY_READERS = (
         HOLDERS,
-        "A key such as `mode=r` makes every hold shared.",
+        "A key such as `mode=r` makes every hold shared, so none can conflict.",
         "every hold is shared",
         "--field mode=KEY",
     )
@@ -392,8 +392,8 @@ class DoubtName(Enum):
 
     UNCAUGHT_EXCEPTION = (
         RULES,
-        "A rule reads the levels of lines, and a traceback has none.",
-        "the rules on levels need not see a traceback",
+        "A rule reads the level of each line, such as ERROR, and a traceback has none.",
+        "a rule about errors need not count a traceback",
         "--skip-unmatched",
     )
     MISSPELLING = (
@@ -445,7 +445,7 @@ class DoubtName(Enum):
     )
     UNSEEN_WAIT = (
         CONFORMANCE,
-        "A node may be left waiting, which no line would show.",
+        "A node could wait forever after a step that has no line, such as its request.",
         "no node is left waiting without a line that shows it",
     )
     UNMODELLED_RESTART = CONFORMANCE, "A node restarts, which the spec does not model."
@@ -456,7 +456,7 @@ class DoubtName(Enum):
     LATE_FAULTS = (
         RUNS,
         "The program has printed nothing since before the faults.",
-        "the program prints only changes, and the faults should cause none",
+        "the program prints only when its state changes, and the faults should not change it",
     )
     EARLY_FAULTS = (
         RUNS,
@@ -496,7 +496,7 @@ class DoubtName(Enum):
     SILENT_NODE = RUNS, "A node has not answered the workload.", "a node need not answer the workload"
     NEAR_SUCCESS = (
         RUNS,
-        "A reply differs from a success only in its numbers.",
+        "A reply differs from a success only in a number, as `1 copy` does from `2 copies`.",
         "a reply whose numbers differ from those of a success acknowledges nothing",
     )
     LONE_NODE = (

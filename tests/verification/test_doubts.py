@@ -78,10 +78,10 @@ def test_gaps_raise_no_doubt_about_holders(name, verified):
     assert not doubts_in(verified(CASES[name], "healthy", "--gaps")[1])
 
 
-def test_each_doubt_is_in_the_manual_with_its_option():
+def test_each_doubt_is_in_the_manual_with_its_sign_and_its_fact():
     rows = (ROOT / "docs/reference/doubts.md").read_text("utf-8").splitlines()
     for text, name in DOUBT_NAMES.items():
-        assert any(row.startswith(f"- `{text}`:") and name.option in row for row in rows), text
+        assert any(row.startswith(f"- `{text}`:") and name.seen in row and name.fact in row for row in rows), text
 
 
 def test_assumed_doubt_is_printed_as_an_assumption(verified):
