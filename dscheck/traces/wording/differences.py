@@ -7,7 +7,6 @@ PUT /a/long/path holder=b       …path holder=b       SET x  1      SET x␣␣
 import re
 from collections.abc import Sequence
 from itertools import pairwise
-from os.path import commonprefix
 from typing import Any
 
 from dscheck.base.lazy_pattern import lazy_pattern
@@ -31,8 +30,14 @@ def contrasted(values: Sequence[Any], limit: int = 60) -> list[str]:
     if len(set(lines)) < len(set(texts)) and not any(map(may_have_secret, texts)):
         lines = [_UNUSUAL_SPACE.sub(_signs, text) for text in texts]
     neighbours = pairwise(sorted(set(lines)))
-    differences = sorted({len(commonprefix(pair)) for pair in neighbours})  # noqa: RUF071 - these are no paths
+    differences = sorted({_first_difference(*pair) for pair in neighbours})
     return [_cut(line, differences[:_MAX_DIFFERENCES], limit) or '""' for line in lines]
+
+
+def _first_difference(one: str, other: str) -> int:
+    """Return the length of the common beginning of two texts."""
+    differing = (at for at, (a, b) in enumerate(zip(one, other, strict=False)) if a != b)
+    return next(differing, min(len(one), len(other)))
 
 
 def _signs(spaces: re.Match[str]) -> str:
