@@ -117,7 +117,10 @@ def run(file: str, verify_options: tuple[str, ...], *, form: str, output: str | 
     or the program does not start, 3 unknown, 4 internal error,
     130 interrupted.
     """
-    verify_options = (*verify_options, *doubt_options(flags.pop("assume"), strict=flags.pop("strict")))
+    strict = flags.pop("strict")
+    if click.get_current_context().get_parameter_source("strict") is not ParameterSource.COMMANDLINE:
+        strict = strict or None  # A default does not relax the run file.
+    verify_options = (*verify_options, *doubt_options(flags.pop("assume"), strict=strict))
     options = SeriesOptions(file, verify=verify_options, **flags)
     if form == "text" and output is None:
         style = style_for(sys.stdout)

@@ -16,10 +16,15 @@ from dscheck.run_results.runs import DoubtScope, ProblemKind, RunDoubt, RunOutco
 from dscheck.traces.doubt_names import DOUBT_NAMES, DOUBTS_OF_RUNS, DoubtName
 
 
-def doubt_options(assumed: Iterable[str], *, strict: bool) -> tuple[str, ...]:
-    """Return the options of `dscheck verify` from which a run also takes its own assumptions and strictness."""
+def doubt_options(assumed: Iterable[str], *, strict: bool | None) -> tuple[str, ...]:
+    """Return the options of `dscheck verify` from which a run also takes its own assumptions and strictness.
+
+    If `strict` is None, the options before these decide it.
+    """
     options = [word for name in assumed for word in ("--assume", name)]
-    return (*options, "--strict") if strict else tuple(options)
+    if strict is not None:
+        options.append("--strict" if strict else "--no-strict")
+    return tuple(options)
 
 
 def run_doubt(

@@ -42,7 +42,9 @@ def assert_runs(
     """
     __tracebackhide__ = True
     try:
-        verify = doubt_options([assume] if isinstance(assume, str) else assume, strict=is_strict(strict))
+        if strict is None and is_strict():  # Otherwise the run file decides.
+            strict = True
+        verify = doubt_options([assume] if isinstance(assume, str) else assume, strict=strict)
         options = SeriesOptions(fspath(file), runs, seed, timeout, jobs, verify=verify)
         series = Series(options, Verifier(parse_verify_options))
     except UserError as error:
