@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from dscheck.base.diagnostics import UserError
+from dscheck.cli.output_file import open_output, write_output
 from dscheck.report.formats import FORMATS
 
 _TEXT_SUFFIXES = (".txt", ".log")  # Some formats use these too, but more often they name a copy of the text.
@@ -41,7 +42,13 @@ def format_options(
             if form not in names:
                 remedy = f"use another extension, or pass --format with one of {', '.join(names)}"
                 raise UserError(f"{output} implies the format {form}, which cannot hold {contents}", remedy)
-            return command(form=form, output=output, opens=opens, **others)
+            earlier = _inode_of(output)
+            try:
+                return command(form=form, output=output, opens=opens, **others)
+            except Exception:
+                if earlier is not None and _inode_of(output) == earlier:  # A new report is a new file.
+                    _withdraw(output)  # CI would publish the earlier page as the result of this command.
+                raise
 
         return run
 
@@ -59,6 +66,25 @@ def format_options(
         ),
         with_implied_values,
     )
+
+
+def _inode_of(name: str | None) -> int | None:
+    try:
+        return Path(name).stat().st_ino if name else None
+    except OSError:
+        return None
+
+
+def _withdraw(output: str | None) -> None:
+    """Delete an earlier diagram at the path of `-o`, unless the current command has it as an argument too."""
+    context = click.get_current_context()
+    inputs: list[str] = []
+    for parameter in context.command.params:
+        if isinstance(parameter, click.Argument):
+            value = context.params[str(parameter.name)]
+            inputs += value if isinstance(value, tuple) else [value]
+    with suppress(click.UsageError), open_output(output, inputs) as target:
+        write_output(None, target)
 
 
 def output_option(help_text: str) -> Callable[[Any], Any]:

@@ -8,8 +8,8 @@ from dscheck.base.decoding import decoded
 _SAMPLE_BYTES = 1 << 16  # from each end of a file
 _BEGINNING_OF_DIAGRAM = (
     r'<\?xml .*\n<svg .*class="dscheck"',
-    r"<!DOCTYPE html>\n(?:<.*\n)*<title>.*dscheck",
-    r"sequenceDiagram\n",
+    r"<!DOCTYPE html>\n(?:<.*\n)*<title>.* – dscheck</title>",
+    r"sequenceDiagram\n  %% .*; each message is drawn at its delivery\n",
     r".+ · .+\n(?:    .+\n)*\n    .*\n    .*[●◉│]",  # a diagram as text
 )
 _BEGINNING_OF_REPORT = (

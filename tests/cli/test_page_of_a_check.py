@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from dscheck.base.diagnostics import UserError
 from dscheck.cli.commands import run
 
 SPEC = """protocol Gate
@@ -66,3 +67,42 @@ def test_own_export_is_replaced_and_never_deleted(written, form):
     first = written("export.dsc", "new_bug", options=["--format", form])
     assert written("export.dsc", "new_bug", options=["--format", form]) == first
     assert written("export.dsc", "fine", options=["--format", form])[1]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("options", [["--check", "renamed"], ["--watch", "--checkpoint", "saved"]])
+def test_error_in_an_option_leaves_no_earlier_page(written, options):
+    written("page.html", "fine")
+    assert written("page.html", options=options) == (2, None)
+
+
+@pytest.mark.second_tier
+def test_new_page_outlasts_a_later_error(written, monkeypatch):
+    def fail(name):
+        raise UserError(f"cannot open {name}", "open it yourself")
+
+    written("page.html", "fine")
+    monkeypatch.setattr("dscheck.cli.browser.open_file", fail)
+    code, page = written("page.html", "new_bug", options=["--open"])
+    assert (code, "new_bug</b>" in page) == (2, True)
+
+
+@pytest.mark.second_tier
+def test_page_that_is_given_as_an_input_is_kept(written, tmp_path):
+    _, page = written("page.html", "fine")
+    path = tmp_path / "page.html"
+    assert run(["verify", str(path), "--word", "{node} takes {term}=acquire", "-o", str(path)]) == 2
+    assert path.read_text("utf-8") == page
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("design.mmd", "sequenceDiagram\n  Alice->>Bob: hello\n"),
+        ("index.html", "<!DOCTYPE html>\n<html>\n<title>How we use dscheck</title>\n"),
+    ],
+)
+def test_handwritten_file_is_never_deleted(written, tmp_path, name, text):
+    (tmp_path / name).write_text(text, "utf-8")
+    assert written(name, "renamed") == (2, text)
