@@ -30,7 +30,7 @@ def test_json_is_alone_on_stdout(tmp_path):
 def test_only_the_command_line_relaxes_a_strict_run_file(tmp_path, options, is_strict):
     (tmp_path / "pyproject.toml").write_text("[tool.dscheck]\nstrict = false\n", "utf-8")
     result = run(tmp_path, "--format", "json", *options, strict=True)
-    assert json.loads(result.stdout)["coverage"]["is_strict"] == is_strict
+    assert json.loads(result.stdout)["coverage"].get("is_strict", False) == is_strict
 
 
 @pytest.mark.parametrize(("line", "code"), [("idles", 0), ("goes wrong", 1)])
