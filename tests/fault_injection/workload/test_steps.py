@@ -1,6 +1,7 @@
 """The steps of the clients: their keys and values, and the reads that follow an acknowledgement."""
 
 from contextlib import contextmanager
+from dataclasses import replace
 from itertools import count
 from random import Random
 
@@ -52,6 +53,22 @@ def test_replica_that_lags_for_less_than_a_step_is_found_by_a_client_of_its_own(
         replica.data = dict(primary.data)
     assert {event.node for event in recorder.trace.events} == {"c1@1", "c6@2"}
     assert dscheck.verify(recorder, model="cas-register").outcome == "rejected"
+
+
+@pytest.mark.parametrize(("is_replicated", "outcome"), [(False, "rejected"), (True, "accepted")])
+def test_update_after_a_lull_is_read_at_every_other_node(monkeypatch, is_replicated, outcome):
+    monkeypatch.setattr("dscheck.fault_injection.workload.follow_ups._LULL_SECONDS", -1)
+    monkeypatch.setattr("dscheck.fault_injection.workload.follow_ups._SHARE", 0)
+    leader, down, former_leader = MemoryStore(), MemoryStore(), MemoryStore()
+    down.is_down = True
+    if is_replicated:
+        former_leader.data = leader.data
+    settings = replace(REGISTERS, ports={"1": 1, "2": 2, "3": 3})
+    work, recorder = work_on({"1": leader, "2": down, "3": former_leader}, settings)
+    while not leader.data:
+        work.step(0)
+    assert len(former_leader.requests) == 1
+    assert dscheck.verify(recorder, model="cas-register").outcome == outcome
 
 
 def test_node_that_has_failed_a_follow_up_gets_no_other_until_it_answers():
