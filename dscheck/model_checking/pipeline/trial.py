@@ -456,12 +456,14 @@ class TrialRun:
     @contextmanager
     def _limited_to(self, cpu_seconds: float) -> Iterator[None]:
         """Raise `LimitReached` after this CPU time, at the end of the trial's real time, or when memory is full."""
-        cpu = Deadline(max(0.0, cpu_seconds), counts_cpu_time=True)
+        cpu_end = time.process_time() + cpu_seconds
+        wall_end = time.monotonic() + self._wall.left
 
-        def clock() -> float:  # It reaches 0 at the earlier deadline.
-            return -min(cpu.left, self._wall.left)
+        def clock() -> float:  # It passes 0 at the earlier end, and must go on, since the guard ends a little later.
+            return max(time.process_time() - cpu_end, time.monotonic() - wall_end)
 
-        with guarded(Limits(timeout=-clock(), max_memory=self._check.limits.max_memory), clock, has_grace=False):
+        limits = Limits(timeout=max(0.0, -clock()), max_memory=self._check.limits.max_memory)
+        with guarded(limits, clock, has_grace=False):
             yield
 
 

@@ -1,6 +1,7 @@
 """The trial under bounds after an unfinished search: it never passes a check, and only a replayed run fails one."""
 
 import json
+import time
 from dataclasses import replace
 
 import pytest
@@ -272,6 +273,21 @@ def test_the_trial_obeys_the_limits_and_keeps_the_settings(limits):
 @pytest.mark.parametrize(("timeout", "seconds"), [(None, 3), (1, 0.5), (10, 3), (20, 4), (600, 120)])
 def test_the_time_of_a_trial(timeout, seconds):
     assert trial.trial_seconds(timeout) == pytest.approx(seconds)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("limit", ["_MIN_SECONDS", "_MAX_REAL_SECONDS"])
+def test_the_end_of_a_trial_interrupts_an_analysis(limit, monkeypatch):
+    def hang(*_):
+        end = time.monotonic() + 60
+        while time.monotonic() < end:
+            pass
+        pytest.fail("the analysis was not interrupted")
+
+    monkeypatch.setattr(trial, limit, 0.05)
+    monkeypatch.setattr(trial, "causes_of", hang)
+    (check,) = stopped(shop()).checks
+    assert (check.outcome, check.trial) == (Outcome.UNKNOWN, None)
 
 
 @pytest.mark.second_tier
