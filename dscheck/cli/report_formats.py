@@ -5,7 +5,7 @@ from contextlib import nullcontext
 from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import UserError
-from dscheck.base.limits import LimitReached, OutOfTime, guarded
+from dscheck.base.limits import LimitReached, OutOfTime, guarded, with_headroom
 from dscheck.base.options import Limits
 from dscheck.cli.console import style_for, write_stderr
 from dscheck.report.errors import NoSuchResult
@@ -33,7 +33,7 @@ def render_if_possible(report: Report | TraceReport, form: str, limits: Limits) 
     if not isinstance(report, Report):  # The time limit of `verify` is for the whole command.
         limits = limits.after(report.seconds)
     try:
-        with guarded(limits) if FORMATS[form].drawn else nullcontext():
+        with guarded(with_headroom(limits)) if FORMATS[form].drawn else nullcontext():
             text = render_report(report, form)
             if FORMATS[form].single:
                 note_omitted_runs(report, form)

@@ -5,6 +5,7 @@ import json
 import re
 import shutil
 import sys
+import time
 from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
@@ -18,6 +19,7 @@ from dscheck.base.source import examples_folder
 from dscheck.host.terminal import split_command
 from dscheck.model_checking.verdicts.running_check import RunningCheck
 from dscheck.report.exports.junit import report_as_junit
+from dscheck.report.formats import render_report
 from dscheck.testing.assumption_log import collecting
 from dscheck.traces.checks.definition import WrongQuestion
 
@@ -208,6 +210,18 @@ def test_a_drawing_that_reaches_the_limit_is_not_a_pass(dscheck, write, monkeypa
     assert code == 3
     assert "could not be drawn within --timeout" in err
     assert not Path("page.html").exists()
+
+
+def test_a_search_that_has_filled_the_memory_gets_a_page(dscheck, write, monkeypatch):
+    def render_slowly(*arguments):
+        time.sleep(0.1)  # The watchdog would miss a quick drawing.
+        return render_report(*arguments)
+
+    monkeypatch.setattr("dscheck.cli.report_formats.render_report", render_slowly)
+    spec = write("lamp.dsc", LAMP.replace("bool = false", "0..999999999 = 0").replace("not lit", "lit + 1"))
+    code, _, _ = dscheck("check", spec, "--max-memory", "1M", "-o", "page.html")
+    assert code == 3
+    assert "memory limit" in Path("page.html").read_text("utf-8")
 
 
 def test_a_broken_link_is_not_suggested_in_place_of_itself(tmp_path):
