@@ -35,7 +35,7 @@ def assert_runs(
         timeout: time limit in seconds for all runs. Reaching it fails the assertion.
         jobs: the number of simultaneous runs. Above 1, each has a private network.
         assume: the names of doubts, as an unknown result prints them, to turn into assumptions.
-        strict: fail on a warning too. The default is the setting of pytest or `pyproject.toml`.
+        strict: fail on a warning too. By default, that holds if the run file, pytest or `pyproject.toml` says so.
 
     Raises:
         AssertionError: a run has failed or is unknown, or the file is invalid. The message is the command's report.

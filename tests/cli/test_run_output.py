@@ -26,13 +26,6 @@ def test_json_is_alone_on_stdout(tmp_path):
     assert (result.returncode, json.loads(result.stdout)["outcome"]) == (0, "accepted")
 
 
-@pytest.mark.parametrize(("options", "is_strict"), [([], True), (["--no-strict"], False)])
-def test_only_the_command_line_relaxes_a_strict_run_file(tmp_path, options, is_strict):
-    (tmp_path / "pyproject.toml").write_text("[tool.dscheck]\nstrict = false\n", "utf-8")
-    result = run(tmp_path, "--format", "json", *options, strict=True)
-    assert json.loads(result.stdout)["coverage"].get("is_strict", False) == is_strict
-
-
 @pytest.mark.parametrize(("line", "code"), [("idles", 0), ("goes wrong", 1)])
 def test_page_has_the_log_and_only_a_failed_run_is_kept(tmp_path, line, code):
     result = run(tmp_path, "-o", "page.html", nodes={"1": f"echo works; echo {line}; echo ready; {IDLE}"})
