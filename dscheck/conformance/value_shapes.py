@@ -109,6 +109,8 @@ def _parts(recorded: Any, domain: Domain) -> Sequence[tuple[object, Any, Domain]
             return list(zip(range(len(items)), recorded, items, strict=True))
         case domains.Vector() | domains.Message() if is_list or is_object:
             return ()
+        case domains.Message() if isinstance(recorded, str):  # such as `Ping` or `Request(1) @2`
+            return ()
         case domains.Enum() if is_object:  # a variant
             return ()
         case domains.Bool() | domains.Int() | domains.Stamp() | domains.Enum() | domains.Id():

@@ -32,6 +32,20 @@ process Follower:
         if v.seq == 9:
             send Ack(9) to Leader
 """
+PING = """
+protocol Ping
+message Ping, Pong
+network:
+    loss up to 1
+process A:
+    on start:
+        send Ping to B
+    on Pong:
+        pass
+process B:
+    on Ping:
+        send Pong to A
+"""
 
 
 def report_of(folder, variables=None, arguments=None, fields=None):
@@ -121,3 +135,12 @@ def test_declared_name_must_be_in_the_spec_but_a_key_of_a_body_need_not(declared
     (tmp_path / "run.log").write_text('Leader sends 1 {"crc": {"of": {"head": 3}, "tail": 4}}\n', "utf-8")
     report = dscheck.verify(tmp_path / "run.log", tmp_path / "table.dsc", rules=tmp_path / "steps.dsc")
     assert report.exit_code() == code, str(report)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("message", "outcome"), [("Ping", "accepted"), ("Pong", "rejected"), (3, "unknown")])
+def test_name_of_a_message_without_fields_has_the_shape_of_a_message(message, outcome, tmp_path):
+    (tmp_path / "ping.dsc").write_text(PING, "utf-8")
+    loss = {"node": "network", "action": "loss", "args": {"sender": "A", "receiver": "B", "message": message}}
+    (tmp_path / "run.jsonl").write_text(f'{{"format": "dscheck-trace/1"}}\n{json.dumps(loss)}\n', "utf-8")
+    assert dscheck.verify(tmp_path / "run.jsonl", tmp_path / "ping.dsc", "conformance").outcome == outcome
