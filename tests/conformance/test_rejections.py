@@ -29,7 +29,7 @@ QUEUED = (
 CASES = {
     "enters early": (MUTEX, f"{ASKS}p1 does enter", "granted == others", "lacks p3", {6, 7}),
     "replies twice": (MUTEX, f"{LEAVES}p1 sends Reply to p2", "should send Reply to p3", "{p2, p3}", {14, 15, 16}),
-    "forgets a reply": (MUTEX, f"{LEAVES}p1 does request", "Reply to p3", "{p2, p3}", {14, 15}),
+    "forgets a reply": (MUTEX, f"{LEAVES}p1 sends Request to p2", "Reply to p3", "{p2, p3}", {14, 15}),
     "replies from inside": (MUTEX, f"{INSIDE}p1 sends Reply to p3; p1 does leave", "Reply to p3", "= inside", {13, 14}),
     "serves the newest": ("centralized_lock", f"{QUEUED}Server > Grant > c3", "Grant to c2", "[c2, c3]", {10, 11}),
     "serves all": (
