@@ -80,9 +80,11 @@ from dscheck.traces.finding import (
     unconfirmed,
     unknown,
     with_omissions,
+    with_uses,
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
+from dscheck.traces.statements import Use
 from dscheck.traces.logs.syntax.times.time_bases import MIXED_AT, scale_name, time_bases_of
 from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.logs.syntax.unordered_lines import UnorderedLines
@@ -185,6 +187,8 @@ def require_evidence(
         if finding.check not in required and _is_covered_by_linearizability(trace, finding, reviewed):
             reason = "there is only one client, and linearizability has checked its lock operations"
             reviewed[position] = TraceFinding(finding.check, TraceOutcome.NOT_ASKED, reason)
+            holds = Use("lock", "hold"), Use("hold", "hold")
+            reviewed[:] = [with_uses(other, *holds) if _checks_a_lock(other) else other for other in reviewed]
     if doubts := [doubt for doubt in trace.unparsed if _matters(trace, doubt, reviewed)]:
         reviewed.append(unknown(INPUT, FindingKind.UNPARSED_LINES, *doubts))
     elif causality.CHECK not in required and _only_own_clocks_checked(trace, reviewed):
@@ -516,8 +520,12 @@ def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings
     """Whether the lock events of a single client are all operations of a lock. One client can refute that model."""
     if (finding.check, finding.kind) != (mutual_exclusion.CHECK, FindingKind.ONE_NODE):
         return False
-    checks_a_lock = any(other.data.get("object") in (LOCK.name, OWNED_LOCK.name) for other in findings)
-    return checks_a_lock and not (marks_of(trace.events, "holds") & ~_operation_events(trace.events)).any()
+    has_other_holds = (marks_of(trace.events, "holds") & ~_operation_events(trace.events)).any()
+    return any(map(_checks_a_lock, findings)) and not has_other_holds
+
+
+def _checks_a_lock(finding: TraceFinding) -> bool:
+    return finding.data.get("object") in (LOCK.name, OWNED_LOCK.name)
 
 
 def untested_notes(trace: Trace, findings: Sequence[TraceFinding]) -> tuple[str, ...]:
@@ -534,7 +542,7 @@ def _lack_of(trace: Trace, finding: TraceFinding) -> str:
     counts, events = finding.counts, trace.events
     if finding.check == delivery.CHECK and counts.get("receipts") == 0:
         return "no message is received"
-    if finding.data.get("object") in (LOCK.name, OWNED_LOCK.name) and counts.get("operations") == 1:
+    if _checks_a_lock(finding) and counts.get("operations") == 1:
         return "there is only one lock operation"
     has_only_counters = finding.check == causality.CHECK and counts.keys() <= {"events", "nodes", "Lamport clocks"}
     has_only_timestamps = finding.check == clock_bounds.CHECK and trace.header.order != "total"

@@ -311,3 +311,30 @@ def test_the_logs_of_a_lock_server(number: int) -> None:
         finding.data.get("object") for finding in report.traces[0].findings if finding.check == "linearizability"
     ]
     assert "error.txt" in path.name or objects == ["owned-lock"]
+
+
+CALLS_OF_LOCK = """format = text
+header.model = owned-lock
+pattern = (?<node>\\w+) (?<kind>invoke|ok) (?<f>\\w+) (?<key>\\w+)
+lock = kind + " " + key
+  /ok (\\w+)/ -> \\1
+  invoke * -> null
+hold = kind + " " + f
+  ok acquire -> true
+  ok release -> false
+  invoke * -> null
+"""
+
+
+@pytest.mark.parametrize(
+    ("calls", "more", "outcome"),
+    [
+        ("acquire release acquire", "", "accepted"),
+        ("acquire acquire release", "", "rejected"),
+        ("acquire release acquire", "other.mode = key\n", "unknown"),
+    ],
+)
+def test_the_model_of_a_lock_stands_for_the_holds_of_a_single_client(tmp_path, calls, more, outcome):
+    log = tmp_path / "client.log"
+    log.write_text("".join(f"a {kind} {call} jobs\n" for call in calls.split() for kind in ("invoke", "ok")), "utf-8")
+    assert verdict(verify([str(log)], options_for("calls", CALLS_OF_LOCK + more))) == outcome
