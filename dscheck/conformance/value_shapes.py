@@ -109,7 +109,7 @@ def _parts(recorded: Any, domain: Domain) -> Sequence[tuple[object, Any, Domain]
             return list(zip(range(len(items)), recorded, items, strict=True))
         case domains.Vector() | domains.Message() if is_list or is_object:
             return ()
-        case domains.Message() if isinstance(recorded, str):  # such as `Ping` or `Request(1) @2`
+        case domains.Message() if isinstance(recorded, str) and _is_whole_message(recorded, domain):
             return ()
         case domains.Enum() if is_object:  # a variant
             return ()
@@ -117,6 +117,17 @@ def _parts(recorded: Any, domain: Domain) -> Sequence[tuple[object, Any, Domain]
             return None if is_list or is_object else ()
         case _:
             return None
+
+
+def _is_whole_message(text: str, domain: domains.Message) -> bool:
+    """Return whether a text shows all fields of a message, as `Ping` and `Request(1) @2` do."""
+    head, _, clock = text.partition(" @")
+    name, _, fields = head.partition("(")
+    return any(
+        (kind.name, bool(kind.declared_fields)) == (name, bool(fields))
+        and bool(clock) == any(field.startswith("@") for field, _ in kind.fields)
+        for kind in domain.kinds
+    )
 
 
 def _shape_of(domain: Domain) -> str:

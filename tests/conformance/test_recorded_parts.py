@@ -34,17 +34,20 @@ process Follower:
 """
 PING = """
 protocol Ping
-message Ping, Pong
+message Ping, Pong, Ask(n: 0..3)
 network:
     loss up to 1
 process A:
     on start:
         send Ping to B
+        send Ask(1) to B
     on Pong:
         pass
 process B:
     on Ping:
         send Pong to A
+    on Ask(_):
+        pass
 """
 
 
@@ -138,7 +141,10 @@ def test_declared_name_must_be_in_the_spec_but_a_key_of_a_body_need_not(declared
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize(("message", "outcome"), [("Ping", "accepted"), ("Pong", "rejected"), (3, "unknown")])
+@pytest.mark.parametrize(
+    ("message", "outcome"),
+    [("Ping", "accepted"), ("Pong", "rejected"), ("Ask(1)", "accepted"), ("Ask", "unknown"), ("m1", "unknown")],
+)
 def test_name_of_a_message_without_fields_has_the_shape_of_a_message(message, outcome, tmp_path):
     (tmp_path / "ping.dsc").write_text(PING, "utf-8")
     loss = {"node": "network", "action": "loss", "args": {"sender": "A", "receiver": "B", "message": message}}
