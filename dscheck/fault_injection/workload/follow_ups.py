@@ -6,7 +6,7 @@ key, at any node. Each node has one more client for those that come from other n
 suggest one session, whose guarantees the store has not given.
 
 During a fault, updates may be so rare that this sample would miss all of them. The first one after a *lull* may come
-from a new leader while the old one still answers reads, so it gets a follow-up at every other node.
+from a new leader while the old one still answers reads, so it also gets a follow-up at every other node.
 """
 
 import time
@@ -52,7 +52,7 @@ class FollowUps:
                 if node != writer.node:
                     with suppress(Unanswered):
                         self._try_read(node, key)
-        elif random.random() < _SHARE:
+        if random.random() < _SHARE:
             for node in random.sample(list(self._clients), len(self._clients)):
                 if node == writer.node:
                     self._read(writer, key)

@@ -71,6 +71,17 @@ def test_update_after_a_lull_is_read_at_every_other_node(monkeypatch, is_replica
     assert dscheck.verify(recorder, model="cas-register").outcome == outcome
 
 
+def test_single_node_gets_follow_ups_after_a_lull(monkeypatch):
+    monkeypatch.setattr("dscheck.fault_injection.workload.follow_ups._LULL_SECONDS", -1)
+    monkeypatch.setattr("dscheck.fault_injection.workload.follow_ups._SHARE", 1)
+    store = MemoryStore()
+    work, _ = work_on({"1": store}, replace(REGISTERS, ports={"1": 1}))
+    while not store.data:
+        store.requests.clear()
+        work.step(0)
+    assert len(store.requests) == 2
+
+
 def test_node_that_has_failed_a_follow_up_gets_no_other_until_it_answers():
     primary, replica = MemoryStore(), MemoryStore()
     replica.is_down = True
