@@ -84,11 +84,11 @@ from dscheck.traces.finding import (
 )
 from dscheck.traces.finding_kinds import FindingKind
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
-from dscheck.traces.statements import Use
 from dscheck.traces.logs.syntax.times.time_bases import MIXED_AT, scale_name, time_bases_of
 from dscheck.traces.logs.syntax.times.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.logs.syntax.unordered_lines import UnorderedLines
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.statements import Use
 from dscheck.traces.wording.event_descriptions import counted_with, listed_values
 from dscheck.traces.wording.time_formatting import format_duration
 
