@@ -456,7 +456,7 @@ def test_a_run_gives_the_verdict(name, is_faulty, capsys, monkeypatch):
     events = [*LOCK, *story.events, *caught_up, *[story.fault] * is_faulty]
     saved("lines", (f"{node} {sentence(meaning, own)}" for node, meaning, own in events))
     options = [part for pair in templates(events).items() for part in ("--word", "=".join(pair))]
-    options += [part for key, value in story.keywords.items() for part in (f"--{key}", value)]
+    options += [f"--{key}={value}" for key, value in story.keywords.items() if key != "finished"]
     settings = [f"verify = {json.dumps(shlex.join(options))}", 'ready = "ready"', 'rest = "0.2s"']
     nodes = ["[nodes]", """all = 'echo ready; cat "$HERE/lines"; sleep 60'"""]
     settings.append('assume = ["late-faults"]')  # The program prints its whole log at once.
