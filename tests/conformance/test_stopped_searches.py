@@ -5,10 +5,12 @@ import json
 import pytest
 
 import dscheck
+from dscheck.base.limits import OutOfTime
 from dscheck.conformance.checker import conforms
 from dscheck.fault_injection.messages import VerifyRequest
 from dscheck.traces.logs.readers import json_lines
 from dscheck.traces.logs.syntax.read_options import ReadOptions
+from dscheck.verification.inputs.limits import VerificationLimits
 from tests.support.fixtures.conformance_inputs import systems_of
 from tests.support.fixtures.scripted_runs import ScriptedRun
 
@@ -46,6 +48,13 @@ def test_search_beyond_its_timeout_names_its_furthest_line(tmp_path, monkeypatch
     (finding,) = report.traces[0].answered
     assert finding.kind == "timeout"
     assert "run.jsonl:2, but not yet" in finding.reason
+
+
+def test_second_interrupt_keeps_the_furthest_line():
+    first, second = OutOfTime(), OutOfTime()
+    first.add_note("up to run:2")
+    second.__context__ = first
+    assert "up to run:2" in VerificationLimits(1, None).finding("conformance", second).reason
 
 
 @pytest.mark.second_tier

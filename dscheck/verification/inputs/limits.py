@@ -54,7 +54,9 @@ class VerificationLimits:
     def finding(self, check: str, cause: BaseException) -> TraceFinding:
         """Return the unknown result of a check that was stopped by `LimitReached` or `MemoryError`."""
         finding = self._unknown(check, cause)
-        if notes := getattr(cause, "__notes__", None):  # A search says how far it has come.
+        # A search notes how far it has come. During a slow clean-up, a second interrupt replaces that exception.
+        first = cause.__context__ if isinstance(cause.__context__, type(cause)) else None
+        if notes := getattr(cause, "__notes__", None) or getattr(first, "__notes__", None):
             finding = replace(finding, reason=f"{finding.reason}\n{notes[0]}")
         if (reached := _reached.get()) is not None:
             reached.append(finding)
